@@ -16,10 +16,15 @@ type Checked struct {
 	Rest     []byte // was read after the end
 	// PlainBytes is a low estimate of the memory that the keys take without value-compression and search indexes.
 	PlainBytes int64
+	// IndexBytes is the memory that their search indexes took on the node that wrote the RDB, or 0 if it does not say.
+	IndexBytes int64
 }
 
 // keyOverhead is the least that the header of an entry and its place in a table take.
 const keyOverhead = 13
+
+// maxIndexBytes keeps sums with Checked.IndexBytes from overflowing.
+const maxIndexBytes = 1 << 60
 
 // Check reads an RDB up to its checksum, and stores nothing. With decode it also builds and frees each value other
 // than a string, so it finds every error that Load would, except for a duplicate key. That needs the memory of the
@@ -45,6 +50,8 @@ func (s *Service) Check(r io.Reader, decode bool) (Checked, error) {
 			err = s.CheckDB(it.DB)
 		case it.Kind == rdb.ItemAux && string(it.Name) == "repl-stream-db":
 			c.StreamDB = int(wholeNumber(string(it.Text)))
+		case it.Kind == rdb.ItemAux && string(it.Name) == indexMemoryAux:
+			c.IndexBytes = min(max(wholeNumber(string(it.Text)), 0), maxIndexBytes)
 		case it.Kind == rdb.ItemKey:
 			c.Keys++
 			var size int64

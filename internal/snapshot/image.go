@@ -31,6 +31,7 @@ type image struct {
 	differs   bool   // the data is known not to be the result of the replication stream
 	libraries [][]byte
 	indexes   string // the definitions of the search indexes
+	indexMem  int64  // see indexMemoryAux
 
 	each func(emit func(*keyspace.Record) error) error
 	size func(db int) (keys, expires int)
@@ -53,7 +54,7 @@ func (s *Service) newImage() image {
 		extended:  s.ks.HasExtendedStreams(),
 		coded:     s.ks.HasCodedValues(),
 		fieldTTLs: s.ks.HasFieldTTLs(), libraries: s.host.Functions().Code(),
-		indexes: s.indexes.Saved(),
+		indexes: s.indexes.Saved(), indexMem: s.indexes.LiveBytes(),
 	}
 }
 
@@ -73,6 +74,9 @@ func (m *image) write(out io.Writer) error {
 		Compress: s.saves.compress.True() && m.form.Base != BaseArchive, Checksum: s.saves.checksum.True(),
 	})
 	aux := m.facts()
+	if m.indexMem > 0 && !m.form.NoKeys && m.form.Base == NoBase && m.form.Slots == nil { // a replica may get it
+		aux = append(aux, rdb.Aux{Name: indexMemoryAux, Value: strconv.FormatInt(m.indexMem, 10)})
+	}
 	if m.indexes != "" && !m.form.NoKeys { // last, because it may be long, and tools read only the start for the others
 		aux = append(aux, rdb.Aux{Name: catalog.AuxName, Value: m.indexes})
 	}

@@ -7,19 +7,25 @@ import (
 )
 
 // Indexes are the definitions of a node's search indexes, as a message of package search/catalog.
-// Saved and Loaded are called under the gate.
+// Saved, LiveBytes and Loaded are called under the gate.
 type Indexes interface {
 	Saved() string
+	// LiveBytes is a low estimate of the memory that a new build of the indexes would take.
+	LiveBytes() int64
 	// Loaded replaces the definitions, or with merge adds to them.
 	Loaded(saved string, merge bool)
 	// NoteSkipped counts definitions of another server that were not loaded.
 	NoteSkipped(count int)
 }
 
+// indexMemoryAux is the AUX field with Indexes.LiveBytes, by which a replica judges whether the data fits.
+const indexMemoryAux = "clusternode-index-mem"
+
 // noIndexes stands in until KeepIndexes is called.
 type noIndexes struct{}
 
 func (noIndexes) Saved() string       { return "" }
+func (noIndexes) LiveBytes() int64    { return 0 }
 func (noIndexes) Loaded(string, bool) {}
 func (noIndexes) NoteSkipped(int)     {}
 

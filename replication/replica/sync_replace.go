@@ -72,7 +72,7 @@ func (f *follower) replaceThroughDisk(
 		return err
 	}
 	defer f.keepAwake(wire)()
-	if err := l.requireMemory(checked.PlainBytes, primaryUses); err != nil {
+	if err := l.requireMemory(checked, primaryUses); err != nil {
 		return err
 	}
 	if err := f.mayReplace(); err != nil {

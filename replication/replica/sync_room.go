@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 
 	"clusternode/internal/command/errtext"
+	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
 )
@@ -76,12 +77,12 @@ func waitForRoom(diskFailure error, needed int64) error {
 }
 
 // requireMemory refuses a snapshot that cannot be loaded even without the old data, because no restart could load it
-// either. plain is Checked.PlainBytes, and primaryUses is the primary's used_memory or 0. It keeps no reserve, because
-// a false refusal leaves the shard without its replica.
-func (l *Link) requireMemory(plain, primaryUses int64) error {
-	needed := plain
+// either. primaryUses is the primary's used_memory or 0. It keeps no reserve, because a false refusal leaves the shard
+// without its replica.
+func (l *Link) requireMemory(checked snapshot.Checked, primaryUses int64) error {
+	needed := checked.PlainBytes + checked.IndexBytes
 	if l.ks.Compression().Active() { // how well the old data compresses says nothing about the new
-		needed = min(plain, primaryUses)
+		needed = min(needed, primaryUses)
 	}
 	if needed <= l.memoryForData() {
 		return nil
@@ -91,15 +92,21 @@ func (l *Link) requireMemory(plain, primaryUses int64) error {
 	if needed <= available {
 		return nil
 	}
-	return noRoom{memory: true, error: fmt.Errorf("the data of its primary needs at least %d MiB of memory, and only "+
-		"%d MiB would be available without the old data", needed>>20, available>>20)}
+	amount := fmt.Sprintf("%d MiB of memory", needed>>20)
+	if indexes := checked.IndexBytes >> 20; indexes > 0 {
+		amount += fmt.Sprintf(", including %d MiB for search indexes", indexes)
+	}
+	return noRoom{memory: true, error: fmt.Errorf("the data of its primary needs at least %s, and only %d MiB would "+
+		"be available without the old data", amount, available>>20)}
 }
 
 // memoryForData is the memory that would be available without the node's data.
 func (l *Link) memoryForData() int64 {
 	old := l.ks.Memory()
 	available := min(l.availableMemory(), math.MaxInt64/2) // it is very large if it is unknown
-	return available + old.HeldBytes + old.SpareBytes + old.IndexBytes + old.PartitionBytes
+	// HeldBytes includes the blocks of indexes, but not their part on the Go heap.
+	held := max(old.HeldBytes, old.EntryBytes+old.TableBytes+old.IndexBytes)
+	return available + held + old.SpareBytes + old.PartitionBytes
 }
 
 const (

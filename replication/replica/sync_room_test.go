@@ -13,6 +13,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/appendonly"
+	"clusternode/internal/snapshot"
 	"clusternode/object"
 	"clusternode/rdb"
 )
@@ -127,9 +128,9 @@ func TestCompressingReplicaJudgesByItsPrimarysMemory(t *testing.T) {
 	n.lacksMemory.Store(true)
 	n.ks.Compression().SetAlways(true)
 	const tooMuch = 1 << 40
-	require.NoError(t, n.link.requireMemory(tooMuch, 1000))
-	require.NoError(t, n.link.requireMemory(1000, tooMuch))
-	require.Error(t, n.link.requireMemory(tooMuch, tooMuch))
+	require.NoError(t, n.link.requireMemory(snapshot.Checked{PlainBytes: tooMuch}, 1000))
+	require.NoError(t, n.link.requireMemory(snapshot.Checked{PlainBytes: 1000}, tooMuch))
+	require.Error(t, n.link.requireMemory(snapshot.Checked{PlainBytes: tooMuch}, tooMuch))
 }
 
 func TestSynchronousReplicaKeepsItsDataDuringAShutdown(t *testing.T) {

@@ -158,6 +158,9 @@ type Info struct {
 	PostingBytes, DocumentBytes, ValueBytes, KeyTableBytes, VectorBytes int64
 	// LiveVectorBytes is VectorBytes without removed vectors and unused room.
 	LiveVectorBytes int64
+	// LiveSealedBytes is the share of the live documents in the sealed segments. Buffers are left out, because they
+	// shrink when they are sealed.
+	LiveSealedBytes int64
 }
 
 // Info returns the sizes of the view.
@@ -174,6 +177,9 @@ func (v *View) Info() Info {
 		info.DocumentBytes += part.Sizes.DocumentBytes + part.HeapBytes()
 		info.ValueBytes += part.Sizes.ValueBytes
 		info.KeyTableBytes += part.Sizes.TableBytes
+		if part.Sealed() {
+			info.LiveSealedBytes += int64(float64(part.Bytes()) * float64(part.Live()) / float64(max(part.Docs, 1)))
+		}
 	}
 	for _, field := range v.corpus.Layers[0].Vectors {
 		if field != nil {

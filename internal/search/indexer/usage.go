@@ -14,11 +14,13 @@ type usage struct {
 	account     *keyspace.IndexAccount // nil once the index is released
 	documents   int64
 	perDocument float64 // bytes
+	compact     int64   // bytes of the live documents, without buffers
 }
 
 func (u *usage) measure(info index.Info) {
 	segments := info.PostingBytes + info.DocumentBytes + info.ValueBytes + info.KeyTableBytes
 	u.documents = info.Documents
+	u.compact = info.LiveSealedBytes + info.LiveVectorBytes
 	u.perDocument = float64(segments) / float64(max(info.Documents+info.Deleted, 1))
 	u.perDocument += float64(info.LiveVectorBytes) / float64(max(info.Documents, 1))
 }
@@ -34,6 +36,19 @@ func (l *liveIndex) accountLocked() {
 		counted = int64(u.perDocument * float64(max(u.documents-int64(l.queue.removals), 0)))
 	}
 	u.account.Set(used, max(used-counted, 0))
+}
+
+// LiveBytes is a low estimate of the memory that a new build of all indexes would take at its peak.
+func (in *Indexer) LiveBytes() (sum int64) {
+	for _, l := range in.all() {
+		l.mu.Lock()
+		if u := &l.usage; !l.todo.rebuild {
+			remaining := max(u.documents-int64(l.queue.removals), 0)
+			sum += int64(float64(u.compact) * float64(remaining) / float64(max(u.documents, 1)))
+		}
+		l.mu.Unlock()
+	}
+	return sum
 }
 
 func (l *liveIndex) memoryLocked() int64 { return l.arena.Used() + l.queue.bytes }

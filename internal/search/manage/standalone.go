@@ -77,6 +77,9 @@ func (m *Manager) Flushed(x *core.Ctx) {
 // Saved returns the definitions for a snapshot. The caller holds the gate.
 func (m *Manager) Saved() string { return m.Indexes().Encode() }
 
+// LiveBytes is Indexer.LiveBytes.
+func (m *Manager) LiveBytes() int64 { return m.o.Indexer.LiveBytes() }
+
 // Loaded takes the definitions of data that was loaded, in the form of Saved. They replace the current
 // ones unless merge is set. The caller holds the gate.
 func (m *Manager) Loaded(saved string, merge bool) {
