@@ -18,7 +18,7 @@ import (
 // is overwritten only with Replace. It happens in three steps:
 //
 //  1. The switches are turned on with CLUSTER CONFIG SET, which keeps the users and libraries that the target has.
-//     So is value-compression (restore_compression.go).
+//     So are value-compression and list-compress-depth (restore_compression.go).
 //  2. Libraries are loaded like those of the RDB files.
 //  3. Settings and users follow the keys, because they can take permissions from this tool or limit its commands.
 

@@ -15,13 +15,16 @@ const (
 	tableShare  = 8
 )
 
-// Memory estimates the bytes that a key takes in a node with the default encoding limits.
-func (f *Converter) Memory(key, payload []byte, hasTTL bool) (int64, error) {
+// Memory estimates the bytes that a key takes in a node with the default encoding limits and this
+// list-compress-depth.
+func (f *Converter) Memory(key, payload []byte, hasTTL bool, listDepth int) (int64, error) {
 	r, err := rdb.OpenPayload(payload, true)
 	if err != nil {
 		return 0, err
 	}
-	v, err := r.Value(f.space, &rdb.DefaultLimits)
+	limits := rdb.DefaultLimits
+	limits.ListDepth = listDepth
+	v, err := r.Value(f.space, &limits)
 	if err != nil {
 		return 0, err
 	}

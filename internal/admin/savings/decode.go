@@ -64,6 +64,12 @@ func ReadLimits(c *client.Conn) Limits {
 	return Limits{l}
 }
 
+// WithListDepth returns the limits of a node with this list-compress-depth.
+func (l Limits) WithListDepth(depth int) Limits {
+	l.limits.ListDepth = depth
+	return l
+}
+
 // MayCompress reports whether a key is worth reading, by its TYPE and its MEMORY USAGE.
 func (l Limits) MayCompress(typ string, memory int64) bool {
 	const perElement, largestNode = 8, 64 << 10
