@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 
 	"clusternode/internal/command/errtext"
+	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
 )
@@ -18,7 +19,7 @@ import (
 
 // room is what earlier attempts have found out.
 type room struct {
-	diskFailure   error // of the last attempt, if the next one is to use memory instead
+	diskFailure   error // of the last attempt, so that the next one uses memory instead if that has room
 	checksumOnly  bool  // a value was too large to be decoded beside the old data
 	outgrewMemory bool  // a load beside the old data ran out of memory, although the estimate allowed it
 }
@@ -40,22 +41,22 @@ func (f *follower) syncKeepingData(wire *replication.Wire, in *payloadReader, a 
 	}
 	diskFailure := f.room.diskFailure
 	f.room.diskFailure = nil
-	if diskFailure == nil || !fitsInMemory(needed) {
+	if diskFailure == nil || !f.link.fitsInMemory(needed) {
 		f.log(in.p.Line("to disk"))
 		err := f.replaceThroughDisk(wire, in, a, needed)
 		failure, failed := errors.AsType[diskError](err)
-		switch {
-		case !failed:
+		if !failed {
 			return err
-		case !fitsInMemory(needed):
-			return waitForRoom(failure.error, needed)
 		}
 		f.room.diskFailure = failure.error
+		if !f.canUseMemory(needed) {
+			return waitForRoom(failure.error, needed)
+		}
 		return errtext.Phrase("Cannot store the snapshot of the master: %s. "+
 			"The next attempt loads it beside the old data", errtext.Cause(failure.error))
 	}
 	f.log(in.p.Line("to parser"))
-	guard := newMemoryGuard(in)
+	guard := f.link.newMemoryGuard(in)
 	err = f.syncDirectly(wire, in, guard, a, f.link.repl.Identity().ID == a.ID)
 	if guard.tripped {
 		f.room.outgrewMemory = true
@@ -64,18 +65,24 @@ func (f *follower) syncKeepingData(wire *replication.Wire, in *payloadReader, a 
 	return err
 }
 
+// canUseMemory reports whether a load beside the old data is expected to succeed. One that has failed is tried again,
+// because memory may have been freed, but the replica goes on reporting that it waits.
+func (f *follower) canUseMemory(primaryUses int64) bool {
+	return !f.room.outgrewMemory && f.link.fitsInMemory(primaryUses)
+}
+
 func waitForRoom(diskFailure error, needed int64) error {
 	return noRoom{error: fmt.Errorf("the snapshot of its primary, which uses %d MiB of memory, can neither be stored "+
 		"on disk (%s) nor be loaded beside the old data", needed>>20, errtext.Cause(diskFailure))}
 }
 
 // requireMemory refuses a snapshot that cannot be loaded even without the old data, because no restart could load it
-// either. plain is Checked.PlainBytes, and primaryUses is the primary's used_memory or 0. It keeps no reserve, because
-// a false refusal leaves the shard without its replica.
-func (l *Link) requireMemory(plain, primaryUses int64) error {
-	needed := plain
+// either. primaryUses is the primary's used_memory or 0. It keeps no reserve, because a false refusal leaves the shard
+// without its replica.
+func (l *Link) requireMemory(checked snapshot.Checked, primaryUses int64) error {
+	needed := checked.PlainBytes + checked.IndexBytes
 	if l.ks.Compression().Active() { // how well the old data compresses says nothing about the new
-		needed = min(plain, primaryUses)
+		needed = min(needed, primaryUses)
 	}
 	if needed <= l.memoryForData() {
 		return nil
@@ -85,15 +92,21 @@ func (l *Link) requireMemory(plain, primaryUses int64) error {
 	if needed <= available {
 		return nil
 	}
-	return noRoom{memory: true, error: fmt.Errorf("the data of its primary needs at least %d MiB of memory, and only "+
-		"%d MiB would be available without the old data", needed>>20, available>>20)}
+	amount := fmt.Sprintf("%d MiB of memory", needed>>20)
+	if indexes := checked.IndexBytes >> 20; indexes > 0 {
+		amount += fmt.Sprintf(", including %d MiB for search indexes", indexes)
+	}
+	return noRoom{memory: true, error: fmt.Errorf("the data of its primary needs at least %s, and only %d MiB would "+
+		"be available without the old data", amount, available>>20)}
 }
 
 // memoryForData is the memory that would be available without the node's data.
 func (l *Link) memoryForData() int64 {
 	old := l.ks.Memory()
 	available := min(l.availableMemory(), math.MaxInt64/2) // it is very large if it is unknown
-	return available + old.HeldBytes + old.SpareBytes + old.IndexBytes + old.PartitionBytes
+	// HeldBytes includes the blocks of indexes, but not their part on the Go heap.
+	held := max(old.HeldBytes, old.EntryBytes+old.TableBytes+old.IndexBytes)
+	return available + held + old.SpareBytes + old.PartitionBytes
 }
 
 const (
@@ -108,8 +121,8 @@ const (
 func spareMemory() int64 { return osproc.AvailableMemory() - osproc.SystemMemory()/reserveDivisor }
 
 // fitsInMemory reports whether there is room for data that has this used_memory on the primary.
-func fitsInMemory(used int64) bool {
-	spare := spareMemory()
+func (l *Link) fitsInMemory(used int64) bool {
+	spare := l.spareMemory()
 	return used <= spare-spare/(overheadDivisor+1)
 }
 
@@ -124,7 +137,9 @@ type memoryGuard struct {
 	tripped bool
 }
 
-func newMemoryGuard(r io.Reader) *memoryGuard { return &memoryGuard{r: r, spare: spareMemory} }
+func (l *Link) newMemoryGuard(r io.Reader) *memoryGuard {
+	return &memoryGuard{r: r, spare: l.spareMemory}
+}
 
 func (g *memoryGuard) Read(b []byte) (int, error) {
 	if g.unseen >= guardEvery {

@@ -13,6 +13,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/appendonly"
+	"clusternode/internal/snapshot"
 	"clusternode/object"
 	"clusternode/rdb"
 )
@@ -89,7 +90,7 @@ func TestSynchronousReplicaWaitsForRoom(t *testing.T) {
 
 func TestMemoryGuardStopsALoadThatOutgrowsItsEstimate(t *testing.T) {
 	var loaded bytes.Buffer
-	g := newMemoryGuard(bytes.NewReader(make([]byte, 5*guardEvery)))
+	g := &memoryGuard{r: bytes.NewReader(make([]byte, 5*guardEvery))}
 	g.spare = func() int64 { return int64(2*guardEvery - 1 - loaded.Len()) }
 	_, err := io.Copy(&loaded, g)
 	require.ErrorIs(t, err, errNoMemory)
@@ -127,9 +128,9 @@ func TestCompressingReplicaJudgesByItsPrimarysMemory(t *testing.T) {
 	n.lacksMemory.Store(true)
 	n.ks.Compression().SetAlways(true)
 	const tooMuch = 1 << 40
-	require.NoError(t, n.link.requireMemory(tooMuch, 1000))
-	require.NoError(t, n.link.requireMemory(1000, tooMuch))
-	require.Error(t, n.link.requireMemory(tooMuch, tooMuch))
+	require.NoError(t, n.link.requireMemory(snapshot.Checked{PlainBytes: tooMuch}, 1000))
+	require.NoError(t, n.link.requireMemory(snapshot.Checked{PlainBytes: 1000}, tooMuch))
+	require.Error(t, n.link.requireMemory(snapshot.Checked{PlainBytes: tooMuch}, tooMuch))
 }
 
 func TestSynchronousReplicaKeepsItsDataDuringAShutdown(t *testing.T) {
