@@ -2,6 +2,7 @@ package datasync
 
 import (
 	"fmt"
+	"slices"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/savings"
@@ -34,6 +35,7 @@ func (n syncNode) plainMemory() int64 { return n.keyMemory() + n.compressionSavi
 // checkMemory assumes that a shard's data is spread evenly over its slots, and takes up to a tenth more memory on the
 // target. The target cannot evict during the sync. The sources are sampled only if their plain size does not fit.
 func (y *Syncer) checkMemory(sources, targets []syncNode) error {
+	y.warnOfPlainLists(sources, targets)
 	var compressed []compressedSize // by source
 	for _, target := range targets {
 		info := func(name string) int64 { return client.InfoNumber(target.info, name) }
@@ -84,6 +86,23 @@ func (y *Syncer) checkMemory(sources, targets []syncNode) error {
 		}
 	}
 	return nil
+}
+
+// warnOfPlainLists warns if a target would decompress the source's lists, whose plain size no server reports.
+func (y *Syncer) warnOfPlainLists(sources, targets []syncNode) {
+	const directive = "list-compress-depth"
+	for _, source := range sources {
+		depth := source.Setting(directive)
+		if depth == "" || depth == "0" { // "" if the source withholds it
+			continue
+		}
+		if at := slices.IndexFunc(targets, func(n syncNode) bool { return n.Setting(directive) == "0" }); at >= 0 {
+			y.report.Warning(fmt.Sprintf("%s compresses lists and %s does not, so they may need much more memory "+
+				"there. Set %s %s on all nodes of the target before the sync.",
+				source.Addr, targets[at].Addr, directive, depth))
+		}
+		return
+	}
 }
 
 const mayNotFit = "The sync fails if the data does not fit."
