@@ -230,16 +230,12 @@ func (p *Part) expand(hash uint64, e Entry, at place) (Entry, error) {
 	return plain, nil
 }
 
-// findPlain is for a caller that has a compressed or decoded entry, and cannot report an error. It returns the key's
-// entry in the table, made plain. Like Redis, it ends the process if the system refuses the memory.
+// findPlain is for a caller that has a compressed or decoded entry. It returns the key's entry in the table, which is
+// plain unless there is no memory for that.
 func (p *Part) findPlain(hash uint64, key []byte) Entry {
 	e, at := p.view(hash).find(p.arena, hash, key)
-	if !e.Compressed() {
-		return e
-	}
-	e, err := p.expand(hash, e, at)
-	if err != nil {
-		panic("keyspace: out of memory while decompressing a value in order to change it")
+	if e.Compressed() {
+		e, _ = p.expand(hash, e, at)
 	}
 	return e
 }

@@ -49,7 +49,8 @@ func (e Entry) flipParity() { e.setHeader(e.header() ^ parityBit) }
 
 // Own is for whoever found an entry and will change it in place, through Value or
 // SetEncoding: it returns the entry that may be changed. The other methods that
-// change something do the same by themselves.
+// change something do the same by themselves. If there is no memory to make a
+// compressed value plain, the result is still compressed, and must not be changed.
 func (p *Part) Own(hash uint64, key []byte, e Entry) Entry {
 	if p.snap&snapOpen == 0 && e.header()>>valueShift != valueExt {
 		return e

@@ -54,13 +54,23 @@ func hllAt(c *core.Ctx, e keyspace.Entry) (value []byte, ok bool) {
 // changeHLL is hllAt of a value that may be changed in place. Redis makes it a raw
 // string for that.
 func changeHLL(c *core.Ctx, k *core.Key, e keyspace.Entry) (value []byte, ok bool) {
-	value, ok = hllAt(c, e)
-	if ok {
-		e = k.Part.Own(k.Hash, k.Bytes, e)
-		value = e.Value()
-		e.SetEncoding(keyspace.EncRaw)
+	if _, ok = hllAt(c, e); !ok {
+		return nil, false
+	}
+	if value, ok = ownHLL(k, e); !ok {
+		c.W.Error(resp.ErrOOM)
 	}
 	return value, ok
+}
+
+// ownHLL returns a value that may be changed in place. If there is no memory to make a compressed value plain, it
+// returns a copy and false.
+func ownHLL(k *core.Key, e keyspace.Entry) (value []byte, inPlace bool) {
+	if e = k.Part.Own(k.Hash, k.Bytes, e); e.Compressed() {
+		return e.Value(), false
+	}
+	e.SetEncoding(keyspace.EncRaw)
+	return e.Value(), true
 }
 
 // putHLL stores a HyperLogLog, whose key keeps its time to live.
@@ -140,18 +150,24 @@ func pfcount(c *core.Ctx) {
 		c.W.Int(0)
 		return
 	}
-	value, ok := changeHLL(c, k, e)
+	value, ok := hllAt(c, e)
 	if !ok {
 		return
 	}
 	n, fresh := hll.Cached(value)
+	inPlace := false
+	if !fresh || e.Encoding() != keyspace.EncRaw { // else nothing changes, so a compressed value stays so
+		value, inPlace = ownHLL(k, e)
+	}
 	if !fresh {
 		if n, ok = hll.Count(value); !ok {
 			c.W.Error(errCorruptHLL)
 			return
 		}
-		hll.SetCached(value, n)
-		c.Changed(k)
+		if inPlace {
+			hll.SetCached(value, n)
+			c.Changed(k)
+		}
 	}
 	c.W.Int(int64(n))
 }

@@ -251,8 +251,10 @@ func reserveDecompressed(c *core.Ctx, k *core.Key, e keyspace.Entry, charge *ten
 // was sorted. If there is no memory for that it stays what it is.
 func unpackZSet(k *core.Key) keyspace.Entry {
 	cell, _ := k.Part.Open(k.Hash, k.Bytes)
-	z := object.OpenZSet(&cell)
-	_ = z.Unpack()
+	if !cell.Entry().Compressed() {
+		z := object.OpenZSet(&cell)
+		_ = z.Unpack()
+	}
 	return cell.Entry()
 }
 

@@ -33,6 +33,9 @@ func smove(c *core.Ctx) {
 	case bytes.Equal(from.Bytes, to.Bytes):
 		c.W.Int(1)
 		return
+	case src.Compressed() || dst.Exists() && dst.Compressed(): // Write has found no memory for the plain value
+		c.W.Error(resp.ErrOOM)
+		return
 	}
 	added, ok := addOne(c, to, m)
 	if !ok {

@@ -119,7 +119,7 @@ func delex(c *core.Ctx) {
 
 func delifeq(c *core.Ctx) {
 	k := &c.Keys[0]
-	if holds, ok := compareString(c, c.Write(k), core.OptIfEq, c.Args[2]); ok {
+	if holds, ok := compareString(c, core.Touched(c, k), core.OptIfEq, c.Args[2]); ok {
 		replyDeleted(c, k, holds)
 	}
 }

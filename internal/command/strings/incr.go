@@ -69,7 +69,7 @@ func replaceNumber(c *core.Ctx, k *core.Key, e keyspace.Entry, text []byte, enc 
 	var at int64
 	expires, lru := false, uint32(0)
 	if e.Exists() {
-		if old := e.Value(); len(old) == len(text) {
+		if old := e.Value(); len(old) == len(text) && !e.Compressed() {
 			copy(old, text)
 			e.SetEncoding(enc)
 			return true
