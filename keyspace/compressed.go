@@ -204,6 +204,11 @@ func (p *Part) storeCompressed(e Entry, at place, field uint64, stored []byte) (
 
 // expand replaces a compressed entry by a plain one. If there is no memory for that, it returns e and ErrOOM.
 func (p *Part) expand(hash uint64, e Entry, at place) (Entry, error) {
+	return p.expandFor(false, hash, e, at)
+}
+
+// expandFor is expand for a caller that may only read the value.
+func (p *Part) expandFor(read bool, hash uint64, e Entry, at place) (Entry, error) {
 	key := e.Key()
 	r, block, err := p.arena.AllocDirty(entrySize(len(key), e.Len(), e.HasExpire()), arena.Entry)
 	if err != nil {
@@ -225,7 +230,7 @@ func (p *Part) expand(hash uint64, e Entry, at place) (Entry, error) {
 	c := &p.db.ks.compression
 	c.decoded.Add(1)
 	if c.noting.Load() {
-		c.note(p, hash, plain)
+		c.note(p, hash, plain, read)
 	}
 	return plain, nil
 }

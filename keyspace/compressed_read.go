@@ -62,7 +62,7 @@ func (r *Reader) Read(p *Part, hash uint64, e Entry, accessed uint32) Entry {
 	c := &p.db.ks.compression
 	if e.countRead(accessed, c.host.UsesLFU(p.db.index)) >= hotReads && c.mayWarm(e) {
 		_, at := p.view(hash).find(p.arena, hash, e.Key())
-		if plain, err := p.expand(hash, e, at); err == nil {
+		if plain, err := p.expandFor(true, hash, e, at); err == nil {
 			return plain
 		}
 	}
@@ -91,7 +91,7 @@ func (c *Compression) mayWarm(e Entry) bool {
 	switch {
 	case limit == 0 || free-growth > limit/ampleShare:
 		return true
-	case c.hasRoomFor(e) && c.warmed.Load() < limit/recentShare:
+	case c.hasRoomFor(e) && c.mayKeepWarm():
 		c.warmed.Add(growth)
 		return true
 	case c.mode() != compression.Compress || !c.noting.Load() || growth-free > limit/overdraftShare:
@@ -99,7 +99,14 @@ func (c *Compression) mayWarm(e Entry) bool {
 	}
 	// A full cache has no free memory. Shrink compresses the value again, unless it stays very hot. It cannot run
 	// during a script, hence the bound on the overdraft.
-	return c.host.Evicts() || e.Len() >= slowToDecode && c.host.MayEvict()
+	return c.host.Evicts() || e.Len() >= slowToDecode && c.mayKeepWarm() && c.host.MayEvict()
+}
+
+// mayKeepWarm reports whether one more value may stay plain for its reads, in a node that is short of room. The caller
+// adds it to warmed.
+func (c *Compression) mayKeepWarm() bool {
+	_, limit := c.host.Room()
+	return c.warmed.Load() < limit/recentShare
 }
 
 // hasRoomFor reports whether an entry can become plain without causing an eviction or a refused write.

@@ -30,7 +30,7 @@ type Compression struct {
 	pass      pass
 	churn     compression.Churn
 	decoded   atomic.Int64
-	// warmed is the bytes that reads have made plain in a node that is short of room, since the last pass.
+	// warmed is the bytes that have stayed plain for reads in a node that is short of room, since the last pass.
 	warmed atomic.Int64
 }
 

@@ -29,17 +29,17 @@ func (c *Compression) Noting() bool { return c.noting.Load() }
 // NoteWrite tells compression that a key has been written.
 func (p *Part) NoteWrite(hash uint64, key []byte) {
 	if e := p.Find(hash, key); e.Exists() {
-		p.db.ks.compression.note(p, hash, e)
+		p.db.ks.compression.note(p, hash, e, false)
 	}
 }
 
-// note adds an entry to the queue if it may be compressible.
-func (c *Compression) note(p *Part, hash uint64, e Entry) {
+// note adds an entry to the queue if it may be compressible. read is Candidate.Read.
+func (c *Compression) note(p *Part, hash uint64, e Entry, read bool) {
 	if !c.wants(p, hash, e) {
 		return
 	}
 	_, size := p.compressible(e)
-	c.recent.Push(p.db, compression.Candidate{Hash: hash, Bytes: int32(size), Slot: p.slot})
+	c.recent.Push(p.db, compression.Candidate{Hash: hash, Bytes: int32(size), Slot: p.slot, Read: read})
 	if c.recent.Len() > maxNoted {
 		c.shrinking.mu.Lock()
 		defer c.shrinking.mu.Unlock()
@@ -92,7 +92,7 @@ func (c *Compression) Shrink() (result EvictResult, training Backlog) {
 	if !toured {
 		progress := c.shrinking.step(c.ks, func(p *Part, e Entry) {
 			if c.candidate(p, e) {
-				c.note(p, hashKey(e.Key()), e)
+				c.note(p, hashKey(e.Key()), e, false)
 			}
 		})
 		if progress {
@@ -149,13 +149,26 @@ func (c *Compression) compressNoted() (progress bool) {
 			c.recent.Push(d, key)
 			continue
 		}
-		// To evict cold keys is better than to compress a hot value after each write.
-		spared := c.churn.Note(key.Hash, now) && !c.always.Load() && c.host.MayEvict()
-		if p := d.existing(key.Slot); p != nil && !spared {
+		if p := d.existing(key.Slot); p != nil && !c.spares(key, now) {
 			c.compressKey(p, key.Hash)
 		}
 		c.ks.Unlock(key.Slot)
 		progress = true
 	}
 	return progress
+}
+
+// spares reports whether a hot value stays plain, because to evict cold keys is better than to compress it after each
+// use. A value that is only read need not be plain at all, so such values get only a small share of the memory.
+func (c *Compression) spares(key compression.Candidate, now int64) bool {
+	if !c.churn.Note(key.Hash, now) || c.always.Load() || !c.host.MayEvict() {
+		return false
+	}
+	if key.Read {
+		if !c.mayKeepWarm() {
+			return false
+		}
+		c.warmed.Add(int64(key.Bytes))
+	}
+	return true
 }

@@ -13,6 +13,7 @@ type Candidate struct {
 	Hash  uint64
 	Bytes int32 // of the value
 	Slot  slots.Slot
+	Read  bool // it is plain because of reads, and has not changed
 }
 
 const (
