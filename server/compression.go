@@ -145,11 +145,12 @@ type compressingUnit struct {
 	over int64 // bytes above maxmemory
 }
 
-// compressInUnit follows a write in a script or transaction. No memory is freed during those, so one that changes many
-// compressed values would otherwise need their plain size.
-func (w *worker) compressInUnit() {
+// compressInUnit follows a command in a script or transaction. No memory is freed during those, so one that changes
+// many compressed values would otherwise need their plain size.
+func (w *worker) compressInUnit(spec *core.Spec) {
+	changesKeys := spec.Is(core.Write|core.MayReplicate) && !spec.Is(core.PubSub) && !runsScript(spec)
 	limit := w.s.lim.maxMemory.Load()
-	if limit <= 0 {
+	if !changesKeys || limit <= 0 {
 		return
 	}
 	over, start := w.s.memory.gauge.roughlyOver(limit), &w.memory.compressingUnit

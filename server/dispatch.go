@@ -359,8 +359,8 @@ func (w *worker) run(c *conn, spec *core.Spec, args [][]byte) (done bool) {
 	if w.cx.GaveUp {
 		return false
 	}
-	if c.Has(core.ClientInExec) && spec.Is(core.Write) && !runsScript(spec) && w.s.ks.Compression().Active() {
-		w.compressInUnit()
+	if c.Has(core.ClientInExec) && w.s.ks.Compression().Active() {
+		w.compressInUnit(spec)
 	}
 	w.record(c, spec, args, before)
 	if c.Has(core.ClientTracks) {

@@ -272,7 +272,12 @@ func move(c *core.Ctx) {
 	if !core.StaysInSlot(c, &to) {
 		return
 	}
-	if !c.Write(from).Exists() || core.LiveEntry(c, &to).Exists() {
+	e := core.Touched(c, from)
+	wasCompressed := e.Exists() && e.Compressed()
+	if e.Exists() {
+		from.Part.Own(from.Hash, from.Bytes, e)
+	}
+	if !e.Exists() || core.LiveEntry(c, &to).Exists() {
 		c.W.Int(0)
 		return
 	}
@@ -280,6 +285,9 @@ func move(c *core.Ctx) {
 		c.RewriteArgs(core.ArgEdit{At: 2, Arg: strconv.AppendInt(core.NumberBuffer(c), int64(db), 10)})
 	}
 	if moveTo(c, &to, from) {
+		if wasCompressed { // The target is not among c.Keys, so nothing else compresses it during a script.
+			to.Part.CompressWritten(to.Hash, false)
+		}
 		c.Notify(core.NotifyNew, "new", &to)
 		c.Notify(core.NotifyGeneric, "move_from", from)
 		c.Notify(core.NotifyGeneric, "move_to", &to)
