@@ -32,6 +32,8 @@ type Compression struct {
 	decoded   atomic.Int64
 	// warmed is the bytes that have stayed plain for reads in a node that is short of room, since the last pass.
 	warmed atomic.Int64
+	// exhausted is set while memory is crowded, once Shrink or a pass has found little left to gain.
+	exhausted atomic.Bool
 }
 
 // Compression returns the controls of value-compression.
@@ -44,6 +46,11 @@ func (c *Compression) mode() compression.Mode { return compression.Mode(c.curren
 
 // Active reports whether values are being compressed.
 func (c *Compression) Active() bool { return c.mode() == compression.Compress || c.always.Load() }
+
+// MayMakeRoom reports whether compression may still free much memory, so that a node near maxmemory is not full yet.
+func (c *Compression) MayMakeRoom() bool {
+	return c.mode() == compression.Compress && !c.exhausted.Load()
+}
 
 // Refresh asks the host for the mode. Housekeeping does that too, at least once a second.
 func (c *Compression) Refresh() {

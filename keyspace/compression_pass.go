@@ -21,6 +21,9 @@ const (
 	pauseFactor, minPause           = 200, 2 * time.Second
 	quietPauseFactor, minQuietPause = 2000, 30 * time.Second
 	maxPause                        = 10 * time.Minute
+
+	// Compression is exhausted if a pass through crowded memory saves less than one byte in gainShare of maxmemory.
+	gainShare = 32
 )
 
 // pass is the state of housekeeping's tours, which compress idle values, or make values plain in mode Expand. Only
@@ -33,6 +36,8 @@ type pass struct {
 	running bool
 	urgent  bool      // memory is nearly full, so values that are in use are compressed too
 	found   []passKey // by the last step of the tour, and not tried yet
+	hadRoom bool      // memory was not crowded at some time during the pass
+	saved   int64     // CompressionStats.Saved at its start
 
 	wasted     time.Duration // by the running or last pass
 	unfinished bool          // that pass has skipped values that were in use
@@ -74,6 +79,12 @@ func (c *Compression) run(x *Executor, period time.Duration) {
 		p.running = false
 		return
 	}
+	crowded := c.crowded()
+	if !crowded {
+		c.exhausted.Store(false)
+	} else if c.MayMakeRoom() {
+		p.unfinished = true // only a pass can tell, so do not take the long pause
+	}
 	if !p.running && !p.due(start, size) {
 		return
 	}
@@ -82,12 +93,14 @@ func (c *Compression) run(x *Executor, period time.Duration) {
 		p.tour.beginLocked(c.ks)
 		p.tour.mu.Unlock()
 		p.running, p.found, p.wasted, p.unfinished = true, nil, 0, false
+		p.hadRoom, p.saved = false, c.Stats().Saved()
 	}
+	p.hadRoom = p.hadRoom || !crowded
 	share := int64(compressShare)
 	if free, limit := c.host.Room(); limit > 0 {
 		share += (compressMaxShare - compressShare) * min(limit-free, limit) / limit
 	}
-	p.urgent = c.crowded() && !c.host.Evicts()
+	p.urgent = crowded && !c.host.Evicts()
 	deadline := start.Add(period * time.Duration(share) / 100)
 	for now := start; p.running && now.Before(deadline); {
 		x.Yield()
@@ -116,6 +129,9 @@ func (c *Compression) passStep(mode compression.Mode, now time.Time) (gained, pr
 		p.running, p.found, p.ended, p.size = false, nil, now, c.ks.blockBytes()
 		p.completed.Add(1)
 		c.warmed.Store(0)
+		if c.passFoundLittle() {
+			c.exhausted.Store(true)
+		}
 		return false, true
 	}
 	var d *database
@@ -129,6 +145,14 @@ func (c *Compression) passStep(mode compression.Mode, now time.Time) (gained, pr
 		}
 	})
 	return false, progress
+}
+
+// passFoundLittle reports whether the pass that has just ended shows that compression cannot relieve crowded memory.
+func (c *Compression) passFoundLittle() bool {
+	p := &c.pass
+	_, limit := c.host.Room()
+	awaitsDictionary := c.library.FirstTraining(0) != nil || p.wanted.Load()
+	return !p.hadRoom && !awaitsDictionary && c.Stats().Saved()-p.saved < limit/gainShare
 }
 
 // passWants reports whether a pass should change an entry, and returns the hash of its key.

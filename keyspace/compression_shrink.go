@@ -111,6 +111,9 @@ func (c *Compression) Shrink() (result EvictResult, training Backlog) {
 	if !c.shrinking.done() || !c.noting.Load() { // a training has just ended, or the queue has been cleared
 		return EvictedOne, nil
 	}
+	if !c.exhausted.Load() {
+		c.exhausted.Store(true)
+	}
 	return EvictedNone, nil
 }
 

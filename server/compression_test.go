@@ -107,6 +107,67 @@ func TestScriptDoesNotExpandTheDataSet(t *testing.T) {
 	}
 }
 
+func TestScriptDoesNotExpandWhatItCountsOrMoves(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	const keys = 1500 // of 12 KiB
+	c := startNode(t, false, compressing("--hll-sparse-max-bytes", "0")...).dial()
+	for i := range keys {
+		require.Equal(t, ":1", c.do("PFADD", strconv.Itoa(i), "a"))
+	}
+	for _, command := range []string{"'PFCOUNT', i", "'MOVE', i, 1"} {
+		script := `for i = 0, ARGV[1] - 1 do assert(redis.call(` + command + `) == 1) end
+			return string.match(redis.call('INFO', 'memory'), 'used_memory_dataset:(%d+)') + 0`
+		used, err := strconv.Atoi(strings.TrimPrefix(c.do("EVAL", script, "0", strconv.Itoa(keys)), ":"))
+		require.NoError(t, err)
+		require.Less(t, used, compressedLimit+compressedLimit/4, command)
+	}
+}
+
+func TestReadsOfLargeHotValuesEvictNothing(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	const keys, size = 100, 2 * compressedLimit / 100
+	c := startNode(t, false, compressing("--maxmemory-policy", "allkeys-lru")...).dial()
+	for i := range keys {
+		require.Equal(t, "+OK", c.do("SET", strconv.Itoa(i), strings.Repeat("v", size)))
+	}
+	for range 8 {
+		for i := range keys {
+			c.raw(strings.Repeat(encode("GETBIT", strconv.Itoa(i), "1"), 4))
+			for range 4 {
+				require.Equal(t, ":1", c.read())
+			}
+		}
+	}
+	require.Zero(t, c.field("stats", "evicted_keys"))
+}
+
+func TestMemoryFindingsWaitForCompression(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	c := startNode(t, false, compressing()...).dial()
+	const step = 500
+	stored := 0
+	for ; stored < twiceTheLimit; stored += step {
+		require.Zero(t, c.storeRecords(stored, stored+step))
+		require.Empty(t, c.findings(), "after %d records", stored)
+	}
+	full := func() bool {
+		found := c.findings()
+		return slices.Contains(found, health.MemoryNearLimit) || slices.Contains(found, health.OutOfMemory)
+	}
+	for c.storeRecords(stored, stored+step) == 0 {
+		stored += step
+	}
+	require.True(t, full(), "writes are refused")
+
+	// Data that does not shrink is reported before any write is refused.
+	c = startNode(t, false, compressing()...).dial()
+	require.Equal(t, ":0", c.do("SETBIT", "too long", strconv.Itoa(8*compressedLimit*92/100), "1"))
+	poll.Until(t, full)
+}
+
 func TestEvictionRanksTenantsByCompressedSize(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()

@@ -29,6 +29,7 @@ func (s *Server) health(isReplica bool) *health.Report {
 	if d&denyAppend != 0 {
 		f.AOFError = *s.aof.refusal.Load()
 	}
+	f.CanCompress = s.ks.Compression().MayMakeRoom()
 	f.CanEvict = f.MaxMemory > 0 && tenantsCanEvict(&s.env)
 	for db, policy := 0, s.cfg.String("maxmemory-policy"); db < s.ks.Databases() && f.MaxMemory > 0; db++ {
 		f.CanEvict = f.CanEvict || health.Evicts(policy, int64(s.ks.DBSize(db)), int64(s.ks.Expires(db)))

@@ -18,6 +18,7 @@ type Facts struct {
 	Clients, MaxClients    int64
 	Memory, MaxMemory      int64 // the bytes that count toward the limit, and the limit
 	CanEvict               bool  // the policy allows it, and there are such keys
+	CanCompress            bool  // value-compression may still make room
 	TooFewReplicas         bool  // for min-replicas-to-write
 	GoodReplicas           int64 // those that count for it
 	RDBFailed              bool

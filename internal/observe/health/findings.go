@@ -104,7 +104,7 @@ func (f *Facts) judgeLimits(l *findings) {
 	if f.MaxClients > 0 && f.Clients >= f.MaxClients {
 		l.add(MaxClients, "CONFIG SET maxclients NUMBER", "refuses connections because it has reached maxclients. Close some clients, and look for a leak with CLIENT LIST. To raise the limit, run this (redis-cli needs a free connection):")
 	}
-	if f.MaxMemory <= 0 || f.CanEvict {
+	if f.MaxMemory <= 0 || f.CanEvict || f.CanCompress {
 		return
 	}
 	const remedy = "Delete keys, add a shard, or raise the limit:"
