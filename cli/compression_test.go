@@ -4,8 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/stretchr/testify/require"
@@ -38,9 +40,14 @@ func randomText(r *rand.Rand) string {
 
 // fill writes keys of about 900 bytes. With mixed, a third each are strings, hashes and JSON documents.
 func (d *syncSide) fill(keys int, text func(*rand.Rand) string, mixed bool) {
-	r, ctx := rand.New(rand.NewPCG(2, 2)), d.t.Context()
+	d.fillRange(0, keys, text, mixed)
+}
+
+// fillRange is fill for the keys with the given numbers.
+func (d *syncSide) fillRange(from, to int, text func(*rand.Rand) string, mixed bool) {
+	r, ctx := rand.New(rand.NewPCG(2, uint64(2+from))), d.t.Context()
 	_, err := d.client.Pipelined(ctx, func(p redis.Pipeliner) error {
-		for i := range keys {
+		for i := from; i < to; i++ {
 			key, value := fmt.Sprint("key:", i), text(r)
 			switch {
 			case mixed && i%3 == 1:
@@ -126,6 +133,44 @@ func TestRestoreTurnsOnSharedCompressionFirst(t *testing.T) {
 	got := run(t, "restore", target.addr(), "--from", dir, "--replace", "--yes")
 	require.Regexp(t, "with the source's value-compression no.*--no-settings", got.err)
 	require.Contains(t, target.do(target.servers[0], "CONFIG", "GET", "value-compression").String(), "yes")
+}
+
+// Half of the keys are in the base snapshots, and half in the stream. The target gets the directive from the archive.
+func TestArchiveRestoreOfDataThatFitsOnlyCompressed(t *testing.T) {
+	testrun.Tier3(t)
+	t.Parallel()
+	small := slices.Concat(sharingNode, []string{"--maxmemory", "8mb", "--archive-max-delay", "100ms"})
+	url := "file://" + t.TempDir()
+	permissive := []string{"--enable-debug-command", "yes", "--enable-protected-configs", "yes"}
+	source := startSmallSide(t, 3, slices.Concat(small, permissive)...)
+	succeed(t, "configure", source.addr(), "--yes", "value-compression yes")
+	source.fill(bigKeys, recordText, true)
+	source.onPrimaries("DEBUG", "COMPRESS-VALUES")
+	source.onPrimaries("CONFIG", "SET", "archive-url", url)
+	source.awaitArchive()
+	source.fillRange(bigKeys, 2*bigKeys, recordText, true)
+	source.awaitArchive()
+
+	target := startSmallSide(t, 3, small...)
+	restore := []string{"restore", target.addr(), "--from", url}
+	require.Contains(t, run(t, append(restore, "--no-settings", "--dry-run")...).err, "the data does not fit")
+	succeed(t, append(restore, "--dry-run")...)
+	succeed(t, append(restore, "--yes")...)
+	succeed(t, "compare", source.addr(), target.addr())
+	plain := client.InfoNumber(target.do(target.servers[0], "INFO", "memory").Str, "compressed_plain_bytes")
+	require.Greater(t, plain, int64(8<<20))
+}
+
+// awaitArchive returns when the archive has all writes so far.
+func (d *syncSide) awaitArchive() {
+	now := time.Now().UnixMilli()
+	for _, n := range d.servers {
+		poll.Until(d.t, func() bool {
+			info := d.do(n, "INFO", "archive").Str
+			active := client.InfoField(info, "archive_state") == "active"
+			return active && client.InfoNumber(info, "archive_restore_point_ms") > now+200
+		})
+	}
 }
 
 // The target has no limit of its own, so only housekeeping compresses the restored values.
