@@ -204,6 +204,11 @@ func (p *Part) storeCompressed(e Entry, at place, field uint64, stored []byte) (
 
 // expand replaces a compressed entry by a plain one. If there is no memory for that, it returns e and ErrOOM.
 func (p *Part) expand(hash uint64, e Entry, at place) (Entry, error) {
+	return p.expandFor(false, hash, e, at)
+}
+
+// expandFor is expand for a caller that may only read the value.
+func (p *Part) expandFor(read bool, hash uint64, e Entry, at place) (Entry, error) {
 	key := e.Key()
 	r, block, err := p.arena.AllocDirty(entrySize(len(key), e.Len(), e.HasExpire()), arena.Entry)
 	if err != nil {
@@ -225,21 +230,17 @@ func (p *Part) expand(hash uint64, e Entry, at place) (Entry, error) {
 	c := &p.db.ks.compression
 	c.decoded.Add(1)
 	if c.noting.Load() {
-		c.note(p, hash, plain)
+		c.note(p, hash, plain, read)
 	}
 	return plain, nil
 }
 
-// findPlain is for a caller that has a compressed or decoded entry, and cannot report an error. It returns the key's
-// entry in the table, made plain. Like Redis, it ends the process if the system refuses the memory.
+// findPlain is for a caller that has a compressed or decoded entry. It returns the key's entry in the table, which is
+// plain unless there is no memory for that.
 func (p *Part) findPlain(hash uint64, key []byte) Entry {
 	e, at := p.view(hash).find(p.arena, hash, key)
-	if !e.Compressed() {
-		return e
-	}
-	e, err := p.expand(hash, e, at)
-	if err != nil {
-		panic("keyspace: out of memory while decompressing a value in order to change it")
+	if e.Compressed() {
+		e, _ = p.expand(hash, e, at)
 	}
 	return e
 }
