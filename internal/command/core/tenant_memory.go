@@ -76,6 +76,9 @@ func UsesLFU(c *Ctx) bool {
 	return c.tenantLFU()
 }
 
+// tenantLFU stays a call, so that UsesLFU is small enough to be inlined.
+//
+//go:noinline
 func (c *Ctx) tenantLFU() bool { return DatabaseUsesLFU(c.Env, c.C.DB) }
 
 // DatabaseUsesLFU is UsesLFU for any database.
