@@ -197,7 +197,9 @@ func (p *Part) storeCompressed(e Entry, at place, field uint64, stored []byte) (
 		defer p.discard(e.detach(p.space))
 	}
 	p.db.countCompressed(n, 1)
-	p.db.forgetCompressed(e)
+	if e.Compressed() {
+		p.db.forgetCompressed(e)
+	}
 	p.move(at, r)
 	return true
 }
@@ -235,6 +237,14 @@ func (p *Part) expandFor(read bool, hash uint64, e Entry, at place) (Entry, erro
 	return plain, nil
 }
 
+// mustBePlain guards an entry that will be changed in place. A change to a compressed one would be lost.
+func mustBePlain(e Entry) Entry {
+	if e.Compressed() {
+		panic("keyspace: out of memory while decompressing a value in order to change it")
+	}
+	return e
+}
+
 // findPlain is for a caller that has a compressed or decoded entry. It returns the key's entry in the table, which is
 // plain unless there is no memory for that.
 func (p *Part) findPlain(hash uint64, key []byte) Entry {
@@ -253,12 +263,10 @@ func (d *database) countCompressed(e Entry, n int64) {
 	totals.Plain.Add(n * (stored + int64(e.saving())))
 }
 
-// forgetCompressed is called for every entry that leaves its table or is overwritten.
+// forgetCompressed is called for every compressed entry that leaves its table or is overwritten.
 func (d *database) forgetCompressed(e Entry) {
-	if e.Compressed() {
-		d.countCompressed(e, -1)
-		e.dictionary().Release()
-	}
+	d.countCompressed(e, -1)
+	e.dictionary().Release()
 }
 
 // compressionGroup returns the database's dictionaries and totals, which it creates on first use.

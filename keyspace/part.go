@@ -119,7 +119,9 @@ func (p *Part) replace(e Entry, at place, key []byte, t Type, enc Encoding, valu
 // forgetValue takes a value that is removed or overwritten out of the counts.
 func (p *Part) forgetValue(e Entry) {
 	p.countCoded(e, -1)
-	p.db.forgetCompressed(e)
+	if e.Compressed() {
+		p.db.forgetCompressed(e)
+	}
 }
 
 // create allocates a block of size bytes for a new key and inserts it into the table. The caller

@@ -40,7 +40,7 @@ type bigString struct {
 // OwnRange is Own for who will change only the n bytes from from on of the value.
 func (p *Part) OwnRange(hash uint64, key []byte, e Entry, from, n int) Entry {
 	if e.indirect() {
-		e = p.findPlain(hash, key)
+		e = mustBePlain(p.findPlain(hash, key))
 	}
 	if p.snap&snapOpen == 0 {
 		return e

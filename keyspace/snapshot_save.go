@@ -49,9 +49,15 @@ func (e Entry) flipParity() { e.setHeader(e.header() ^ parityBit) }
 
 // Own is for whoever found an entry and will change it in place, through Value or
 // SetEncoding: it returns the entry that may be changed. The other methods that
-// change something do the same by themselves. If there is no memory to make a
-// compressed value plain, the result is still compressed, and must not be changed.
+// change something do the same by themselves. Like Redis, it ends the process if
+// the system refuses the memory to make a compressed value plain.
 func (p *Part) Own(hash uint64, key []byte, e Entry) Entry {
+	return mustBePlain(p.TryOwn(hash, key, e))
+}
+
+// TryOwn is Own for a caller that can report a lack of memory. The result is then
+// still compressed, and can only be read, replaced or deleted.
+func (p *Part) TryOwn(hash uint64, key []byte, e Entry) Entry {
 	if p.snap&snapOpen == 0 && e.header()>>valueShift != valueExt {
 		return e
 	}

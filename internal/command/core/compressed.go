@@ -15,6 +15,17 @@ func readCompressed(c *Ctx, k *Key, e keyspace.Entry) keyspace.Entry {
 // ReleaseValues reuses the memory of the decompressed values that Ctx.Read has returned. Call it between handlers.
 func ReleaseValues(c *Ctx) { c.reader.Reset() }
 
+// TryWrite is Ctx.Write for a command that can report a lack of memory. If there is none to make a compressed value
+// plain, the entry is still compressed, and can only be read, replaced or deleted.
+func TryWrite(c *Ctx, k *Key) keyspace.Entry {
+	e := LiveEntry(c, k)
+	if e.Exists() {
+		e = k.Part.TryOwn(k.Hash, k.Bytes, e)
+		Touch(c, e)
+	}
+	return e
+}
+
 // Touched is Ctx.Write for a command that does not change the value in place, such as SET or EXPIRE. It leaves a
 // compressed value as it is.
 func Touched(c *Ctx, k *Key) keyspace.Entry {

@@ -341,8 +341,7 @@ func PeekQuietly(c *Ctx, k *Key) keyspace.Entry {
 
 // Write looks up a key for modification. The entry may be changed in place, even during a snapshot.
 // Like Read, it handles expiration and records the access, but it counts no hit or miss.
-// If there is no memory to make a compressed value plain, the entry is still compressed, and can only be read,
-// replaced or deleted.
+// It ends the process where keyspace.Part.Own does, so the built-in commands use TryWrite.
 func (c *Ctx) Write(k *Key) keyspace.Entry {
 	e := LiveEntry(c, k)
 	if e.Exists() {

@@ -66,7 +66,7 @@ func changeHLL(c *core.Ctx, k *core.Key, e keyspace.Entry) (value []byte, ok boo
 // ownHLL returns a value that may be changed in place. If there is no memory to make a compressed value plain, it
 // returns a copy and false.
 func ownHLL(k *core.Key, e keyspace.Entry) (value []byte, inPlace bool) {
-	if e = k.Part.Own(k.Hash, k.Bytes, e); e.Compressed() {
+	if e = k.Part.TryOwn(k.Hash, k.Bytes, e); e.Compressed() {
 		return e.Value(), false
 	}
 	e.SetEncoding(keyspace.EncRaw)
@@ -93,7 +93,7 @@ func putHLL(c *core.Ctx, k *core.Key, value []byte) bool {
 // before it, and tells nobody.
 func pfadd(c *core.Ctx) {
 	k := &c.Keys[0]
-	e := c.Write(k)
+	e := core.TryWrite(c, k)
 	buf := c.Scratch()
 	changes, ok := 0, true
 	if e.Exists() {
@@ -208,7 +208,7 @@ func pfmerge(c *core.Ctx) {
 	}
 	k := &c.Keys[0]
 	var buf []byte
-	if e := c.Write(k); e.Exists() {
+	if e := core.TryWrite(c, k); e.Exists() {
 		buf = append(c.Scratch(), e.Value()...)
 	} else {
 		buf = hll.AppendNew(c.Scratch())
@@ -236,7 +236,7 @@ func pfmerge(c *core.Ctx) {
 
 func pfdebug(c *core.Ctx) {
 	k := &c.Keys[0]
-	e := c.Write(k)
+	e := core.TryWrite(c, k)
 	if !e.Exists() {
 		c.W.Error("ERR The specified key does not exist")
 		return

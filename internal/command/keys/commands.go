@@ -158,7 +158,7 @@ func costOfMove(c *core.Ctx) int64 {
 
 func rename(c *core.Ctx, onlyNew bool) {
 	from, to := &c.Keys[0], &c.Keys[1]
-	e := c.Write(from)
+	e := core.TryWrite(c, from)
 	if !e.Exists() {
 		c.W.Error(resp.ErrNoSuchKey)
 		return
@@ -275,7 +275,7 @@ func move(c *core.Ctx) {
 	e := core.Touched(c, from)
 	wasCompressed := e.Exists() && e.Compressed()
 	if e.Exists() {
-		from.Part.Own(from.Hash, from.Bytes, e)
+		from.Part.TryOwn(from.Hash, from.Bytes, e)
 	}
 	if !e.Exists() || core.LiveEntry(c, &to).Exists() {
 		c.W.Int(0)

@@ -13,8 +13,8 @@ import (
 // memory nothing has happened.
 func smove(c *core.Ctx) {
 	from, to, m := &c.Keys[0], &c.Keys[1], c.Args[3]
-	c.Write(from)
-	dst := c.Write(to)
+	core.TryWrite(c, from)
+	dst := core.TryWrite(c, to)
 	// Looked up again, as the target may have expired and been removed just now.
 	src := from.Part.Find(from.Hash, from.Bytes)
 	if !src.Exists() {
@@ -33,7 +33,7 @@ func smove(c *core.Ctx) {
 	case bytes.Equal(from.Bytes, to.Bytes):
 		c.W.Int(1)
 		return
-	case src.Compressed() || dst.Exists() && dst.Compressed(): // Write has found no memory for the plain value
+	case src.Compressed() || dst.Exists() && dst.Compressed(): // TryWrite has found no memory for the plain value
 		c.W.Error(resp.ErrOOM)
 		return
 	}

@@ -36,7 +36,7 @@ func decrby(c *core.Ctx) {
 // key keeps its expiry.
 func addInt(c *core.Ctx, n int64) {
 	k := &c.Keys[0]
-	e := c.Write(k)
+	e := core.TryWrite(c, k)
 	if !c.StringAt(e) {
 		return
 	}
@@ -92,7 +92,7 @@ func replaceNumber(c *core.Ctx, k *core.Key, e keyspace.Entry, text []byte, enc 
 // the sum as text.
 func incrbyfloat(c *core.Ctx) {
 	k := &c.Keys[0]
-	e := c.Write(k)
+	e := core.TryWrite(c, k)
 	if !c.StringAt(e) {
 		return
 	}

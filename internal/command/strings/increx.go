@@ -114,7 +114,7 @@ func increxTarget(c *core.Ctx, o *increxOptions, problem string) (e keyspace.Ent
 	if at, ok = expireTime(c, o.ttl); !ok {
 		return e, 0, false
 	}
-	e = c.Write(&c.Keys[0])
+	e = core.TryWrite(c, &c.Keys[0])
 	return e, at, c.StringAt(e)
 }
 

@@ -44,10 +44,31 @@ func compressibleKeys(n *commandtest.Node) []string {
 	return strings.Fields("{k}string {k}float {k}sparse {k}dense {k}json {k}table {k}hash {k}list {k}set {k}zset")
 }
 
+// nodeWithLittleMemory returns a compressing node that gets only 2 MiB from the system.
+func nodeWithLittleMemory(t *testing.T) *commandtest.Node {
+	commandtest.Families = families.All
+	n := commandtest.NewNode(t)
+	ks, err := keyspace.New(keyspace.Options{Databases: 16, Limit: 2 << 20})
+	require.NoError(t, err)
+	t.Cleanup(ks.Close)
+	n.KS, n.Executor, n.Ctx.KS, n.Ctx.Env.KS = ks, ks.NewExecutor("test"), ks, ks
+	ks.Compression().Attach(roomyHost{})
+	ks.Compression().SetAlways(true)
+	return n
+}
+
+// exhaustMemory stores strings until no block of any size is left for the slot of {k}.
+func exhaustMemory(n *commandtest.Node) {
+	for size, i := 32<<10, 0; size > 0; i++ {
+		if n.Do("SET", "{k}"+strconv.Itoa(i), strings.Repeat("x", size)).IsError() {
+			size -= size/32 + 1
+		}
+	}
+}
+
 // If the system refuses the memory for a plain value, a command either has its usual result, or fails without a change.
 func TestCompressedValuesWithoutMemory(t *testing.T) {
 	testrun.Tier2(t)
-	commandtest.Families = families.All
 	for line := range strings.SplitSeq("PFADD {k}dense x; PFADD {k}sparse x; PFCOUNT {k}dense; PFCOUNT {k}sparse; "+
 		"PFMERGE {k}dense {k}sparse; PFDEBUG GETREG {k}sparse; PFADD {k}hash x; INCR {k}string; INCR {k}list; "+
 		"INCRBYFLOAT {k}float 1e100; INCREX {k}float BYFLOAT 1e100; DELIFEQ {k}string x; APPEND {k}string x; "+
@@ -59,13 +80,7 @@ func TestCompressedValuesWithoutMemory(t *testing.T) {
 		"JSON.NUMINCRBY {k}json $.n 1; JSON.MSET {k}json $.n 2; JSON.DEL {k}json $.n; CMS.INITBYDIM {k}json 5 5; "+
 		"TOPK.RESERVE {k}json 5; TS.ADD {k}json 1 1; EXPIRE {k}string 100; GETDEL {k}string", "; ") {
 		t.Run(line, func(t *testing.T) {
-			plain, n := commandtest.NewNode(t), commandtest.NewNode(t)
-			ks, err := keyspace.New(keyspace.Options{Databases: 16, Limit: 2 << 20})
-			require.NoError(t, err)
-			t.Cleanup(ks.Close)
-			n.KS, n.Executor, n.Ctx.KS, n.Ctx.Env.KS = ks, ks.NewExecutor("test"), ks, ks
-			ks.Compression().Attach(roomyHost{})
-			ks.Compression().SetAlways(true)
+			n, plain := nodeWithLittleMemory(t), commandtest.NewNode(t)
 			var keys []string
 			for _, node := range []*commandtest.Node{plain, n} {
 				keys = compressibleKeys(node)
@@ -77,11 +92,7 @@ func TestCompressedValuesWithoutMemory(t *testing.T) {
 				k.Part.CompressWritten(k.Hash, false)
 				require.True(t, n.Entry(name).Compressed(), name)
 			}
-			for size, i := 32<<10, 0; size > 0; i++ {
-				if n.Do("SET", "{k}"+strconv.Itoa(i), strings.Repeat("x", size)).IsError() {
-					size -= size/32 + 1
-				}
-			}
+			exhaustMemory(n)
 
 			args := strings.Fields(line)
 			if reply := n.Do(args...).String(); reply != "-"+resp.ErrOOM {
@@ -95,4 +106,16 @@ func TestCompressedValuesWithoutMemory(t *testing.T) {
 			require.Equal(t, plain.Do(digest...).String(), n.Do(digest...).String())
 		})
 	}
+}
+
+// A command that was written before value-compression changes the entry of Ctx.Write without a further check.
+func TestWriteNeverReturnsACompressedValue(t *testing.T) {
+	n := nodeWithLittleMemory(t)
+	n.Do("SET", "{k}string", strings.Repeat("text", 300))
+	k := n.Key("{k}string")
+	k.Part.CompressWritten(k.Hash, false)
+	exhaustMemory(n)
+	require.True(t, n.Entry("{k}string").Compressed())
+	require.PanicsWithValue(t, "keyspace: out of memory while decompressing a value in order to change it",
+		func() { n.Ctx.Write(n.Key("{k}string")) })
 }

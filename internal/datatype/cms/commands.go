@@ -73,7 +73,7 @@ func (s sizing) create(c *core.Ctx) {
 	width, depth, err := s(c.Args[2], c.Args[3])
 	size := sketch.Size(width, depth, counterSize)
 	switch {
-	case c.Write(&c.Keys[0]).Exists():
+	case core.Touched(c, &c.Keys[0]).Exists():
 		c.W.Error("CMS: key already exists")
 	case err != nil:
 		sketch.Fail(c, err)

@@ -37,7 +37,7 @@ func expireLinked(c *core.Ctx, k *core.Key) {
 		}
 	}
 	for i := range others {
-		c.Write(&others[i])
+		core.Touched(c, &others[i])
 	}
 }
 

@@ -71,7 +71,7 @@ func reserve(c *core.Ctx) {
 	switch d, decay, err := parseReserve(c.Args[2:]); {
 	case len(c.Args) != 3 && len(c.Args) != 6:
 		sketch.Fail(c, sketch.WrongArity(c))
-	case c.Write(&c.Keys[0]).Exists():
+	case core.Touched(c, &c.Keys[0]).Exists():
 		c.W.Error("TopK: key already exists")
 	case err != nil:
 		sketch.Fail(c, err)

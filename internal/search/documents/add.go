@@ -101,7 +101,7 @@ func (c *call) add() error {
 		return err
 	}
 	k := &x.NamedKeys()[0]
-	if e := x.Write(k); e.Exists() && e.Type() != keyspace.TypeHash {
+	if e := core.Touched(x, k); e.Exists() && e.Type() != keyspace.TypeHash {
 		return errtext.Wording(resp.ErrWrongType)
 	}
 	exists := c.load(k)

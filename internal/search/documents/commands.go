@@ -129,7 +129,7 @@ func (c *call) delete() error {
 		return errtext.Wording(resp.ErrSyntax)
 	}
 	k := &x.NamedKeys()[0]
-	if !x.Write(k).Exists() || !c.loadDocument(k) {
+	if !core.Touched(x, k).Exists() || !c.loadDocument(k) {
 		x.W.Int(0)
 		return nil
 	}
