@@ -57,15 +57,20 @@ func TestPublishAcrossNodes(t *testing.T) {
 					local = ":1"
 				}
 				for j := range 20 {
-					require.Equal(t, local, p.do("PUBLISH", "c", fmt.Sprint(i, " ", j)))
+					require.Equal(t, local, p.do("PUBLISH", "c", fmt.Sprint(round, " ", i, " ", j)))
 				}
 			}
 			next := map[string]int{}
-			for range 60 {
+			for got := 0; got < 60; {
 				var from string
-				var number int
-				_, err := fmt.Sscanf(c.read(), `*[$"message" $"c" $"%s %d"]`, &from, &number)
+				var sentIn, number int
+				_, err := fmt.Sscanf(c.read(), `*[$"message" $"c" $"%d %s %d"]`, &sentIn, &from, &number)
 				require.NoError(t, err)
+				if sentIn < round { // It was still on its way to this node, which had no subscriber to wait for it.
+					require.Zero(t, next[from], "an older message after a newer one")
+					continue
+				}
+				got++
 				require.Equal(t, next[from], number)
 				next[from]++
 			}

@@ -1,6 +1,7 @@
 package testserver
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -22,15 +23,24 @@ func AwaitAddrs(addrs []string, members int) error {
 	return AwaitCluster(nodes, members)
 }
 
-// awaitOwners waits until all nodes are Ready and know this number of primaries with slots.
+// awaitOwners waits until all nodes are Ready, have links to each other and know this number of primaries with slots.
 // With cluster-require-full-coverage no, a node can be Ready before it knows them all.
 func awaitOwners[N Node](nodes []N, owners int) error {
 	return awaitAll(nodes, func(n Node) error {
 		if err := reports(n, "cluster_size:"+strconv.Itoa(owners), "CLUSTER", "INFO"); err != nil {
 			return err
 		}
-		return Ready(n, len(nodes))
+		return cmp.Or(Ready(n, len(nodes)), hasLinks(n))
 	})
+}
+
+// hasLinks returns an error unless the node is connected to all members. It drops published messages for the others.
+func hasLinks(n Node) error {
+	list, err := ask(n, "CLUSTER", "NODES")
+	if err == nil && strings.Contains(list, " disconnected") {
+		err = fmt.Errorf("the node has no link to a member:\n%s", list)
+	}
+	return err
 }
 
 // Ready returns an error unless the node has this number of members, no pending handshake, and cluster_state:ok.
