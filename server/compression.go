@@ -89,11 +89,16 @@ func (v *valueCompression) noteEviction(now int64) {
 func (v *valueCompression) UsesLFU(db int) bool { return core.DatabaseUsesLFU(&v.s.env, db) }
 
 // compressFor is worker.evict for compression. EvictedNone means that keys have to go, or writes have to be refused.
-// Its time starts only when the latest writes are compressed, so that no client can outrun it. If it needs a dictionary
-// that is being trained, the client waits for that after its command.
+// No client may outrun it, so its time starts only when the latest writes are compressed, and is at least twice what
+// that took: older values must make room for what is left of those writes. If it needs a dictionary that is being
+// trained, the client waits for that after its command.
 func (w *worker) compressFor(limit int64, spend time.Duration) keyspace.EvictResult {
-	var start time.Time
-	for c := w.s.ks.Compression(); ; {
+	c := w.s.ks.Compression()
+	if !c.Active() {
+		return keyspace.EvictedNone
+	}
+	var deadline time.Time
+	for began := time.Now(); ; {
 		result, training := c.Shrink()
 		switch {
 		case result == keyspace.EvictedNone:
@@ -107,11 +112,11 @@ func (w *worker) compressFor(limit int64, spend time.Duration) keyspace.EvictRes
 			return keyspace.EvictedNone // a script may hold those slots for long
 		case result == keyspace.EvictedLater:
 			return result
-		case start.IsZero():
+		case deadline.IsZero():
 			if !c.Behind() {
-				start = time.Now()
+				deadline = time.Now().Add(max(spend, minCompressTime, 2*time.Since(began)))
 			}
-		case time.Since(start) > max(spend, minCompressTime):
+		case time.Now().After(deadline):
 			return keyspace.EvictedLater
 		}
 	}
