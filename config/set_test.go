@@ -96,7 +96,29 @@ func TestGet(t *testing.T) {
 			shown++
 		}
 	}
-	require.Len(t, c.Get("*"), shown+len(valkeyAliases))
+	require.Len(t, c.Get("*"), shown+len(valkeyAliases)-len(unredacted))
+}
+
+// unredacted are the names of secrets that redis_exporter would export.
+var unredacted = []string{"cluster-secret", "cluster-secret-alternate", "primaryauth"}
+
+func TestPatternsReturnOnlyRedactedSecrets(t *testing.T) {
+	c := New()
+	for _, d := range Directives {
+		if d.Sensitive() && d.Name != "masteruser" {
+			require.NoError(t, c.Set([]Pair{{d.Name, "hunter2"}}, true))
+		}
+	}
+	var names []string
+	for _, p := range c.Get("*", "cluster-secre?", "*AUTH") {
+		if p.Value == "hunter2" {
+			names = append(names, p.Name)
+		}
+	}
+	require.Equal(t, []string{"masterauth", "requirepass", "tls-client-key-file-pass", "tls-key-file-pass"}, names)
+	for _, name := range unredacted {
+		require.Equal(t, []Pair{{name, "hunter2"}}, c.Get(name))
+	}
 }
 
 // Readers see old or new values while CONFIG SET runs; the race detector looks
