@@ -141,7 +141,8 @@ func startShards(ct contender, args []string, first ...string) (*proxied, []*tes
 
 func startOwnProxy(ct contender) (*proxied, error) {
 	port, err := testserver.FreePort()
-	p, nodes, failed := startShards(ct, []string{"--cluster-enabled", "yes"}, "--proxy-port", strconv.Itoa(port))
+	p, nodes, failed := startShards(ct, []string{"--cluster-enabled", "yes"}, "--proxy-port", strconv.Itoa(port),
+		"--proxy-split-writes", "yes") // as twemproxy does
 	p.addr, err = "127.0.0.1:"+strconv.Itoa(port), errors.Join(err, failed)
 	if err != nil {
 		return p, err

@@ -145,6 +145,7 @@ func (m *Machine) reset(hard bool) {
 	m.files.origins.forgetPromotions()
 	m.lease.carried, m.lease.carriedAt = 0, 0
 	m.resetPinning()
+	m.setLegacy(false)
 	if !m.self.primary() {
 		m.noteShardRedundant() // the command asks for the deletion
 		m.out.Emptied = true

@@ -32,7 +32,7 @@ func (m *Machine) announce() {
 	if r.pilot.AutopilotConfig = c.Autopilot; c.Autopilot.Mode == AutopilotOff {
 		r.pilot = pilotRecord{}
 	}
-	r.Capabilities = c.capabilities()
+	r.Capabilities = m.capabilities()
 	r.ExtraDatabases, r.pinning = max(c.Databases-1, 0), m.announcedPinning()
 	if r != m.self.rec {
 		m.self.rec = r

@@ -50,14 +50,16 @@ const (
 	capAtomicSetSlot
 	// capArchiving: the node has archive-url. Unlike the others, this flag follows the configuration.
 	capArchiving
+	// capNewCluster: as far as the node knows, its cluster has never run release 0.6.0 or older. See legacy.go.
+	capNewCluster
 )
 
 // ownCapabilities is what this release announces.
 const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters |
 	CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries | CapTenantFunctions |
-	CapExtendedSearch | CapRegions | capEarlyFailover | capFitness | capAtomicSetSlot
+	CapExtendedSearch | CapRegions | capEarlyFailover | capFitness | capAtomicSetSlot | capNewCluster
 
-// capabilities is what a node with this configuration announces.
+// capabilities is what a node with this configuration announces in a new cluster.
 func (c *Config) capabilities() Capabilities {
 	if c.Archive {
 		return ownCapabilities | capArchiving

@@ -51,6 +51,7 @@ import (
 //	node-pinned    cluster-pinned-from:state, where the state is open or closed: see pinning.go
 //	node-regions   id:hex,... the regions of the nodes, and the promotions of their claims: see encodeRegion
 //	node-saves     id:counter:rollback:refuses,... see directoryRecord
+//	node-new       1: the cluster has never run release 0.6.0 or older: see legacy.go
 //	node-members   id:version:state[:boot.nonce.seq],... membership (state m or f) and record versions
 const (
 	varFormat  = "node-format"
@@ -88,6 +89,7 @@ const (
 	varFinalSave       = "node-final-save"
 	varPromoted        = "node-promoted"
 	varLock            = "node-lock"
+	varNewCluster      = "node-new"
 )
 
 // conf renders nodes.conf.
@@ -135,6 +137,9 @@ func (m *Machine) conf() []byte {
 	b = appendConfRegions(b, m.order)
 	b = appendConfAliases(b, m.order, m.self)
 	b = m.pinned.appendConf(b)
+	if !m.legacy {
+		b = append(b, " "+varNewCluster+" 1"...)
+	}
 	b = m.slotRepl.copy.appendConf(b)
 	b = append(b, " "+varMembers+" "...)
 	for i, id := range m.sortedMembers() {
@@ -261,6 +266,7 @@ type Saved struct {
 
 	directories map[string]directoryRecord // by node
 	regions     map[string]region.Record   // by node
+	newCluster  bool
 }
 
 // SavedNode is one node's line.
@@ -371,6 +377,7 @@ func (m *Machine) restore(s *Saved) {
 	m.epochs.current, m.epochs.lastVote = s.CurrentEpoch, s.LastVote
 	m.own.boot.Counter = min(s.Boot+1, maxCount)
 	m.orderBoot()
+	m.legacy = s.isLegacy()
 	m.cluster, m.dataset.foreign, m.dataset.stale = s.Cluster, s.Foreign, s.Stale
 	m.ballots.honorUntil = max(m.ballots.honorUntil, m.now+outlast(s.Lease))
 	m.dataset.histories, m.files, m.pinned = s.Past, s.files, s.pinning

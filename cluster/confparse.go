@@ -120,6 +120,8 @@ func (s *Saved) parseVars(words []string) error {
 			s.Foreign = value == "1"
 		case name == varUnsaved:
 			s.files.unsaved = value == "1"
+		case name == varNewCluster:
+			s.newCluster = value == "1"
 		case name == varStale:
 			s.Stale = value == "1"
 		case name == varIncoming:

@@ -37,6 +37,8 @@ type Machine struct {
 	recovery restartRecovery
 	files    provenance
 
+	legacy bool // see legacy.go
+
 	meets  map[uint64]*meet // handshakes in progress, by token
 	status status
 	timers timers

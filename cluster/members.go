@@ -147,6 +147,7 @@ func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 		link.locate(&n.rec, m.now, &m.out)
 	}
 	m.recordChanged(n, &old)
+	m.inheritLegacy(rec)
 	return raw != nil // a filtered record is not passed on
 }
 

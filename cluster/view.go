@@ -46,6 +46,7 @@ type View struct {
 	cpu           cpuState
 
 	cluster      string
+	legacy       bool
 	ok           bool
 	whyDown      string
 	inCluster    bool // the state is ok, or would be if all slots were covered
@@ -129,6 +130,7 @@ func (m *Machine) view() *View {
 	v.directory, v.oldKeys = m.self.rec.directory, m.files.directory.oldKeys
 	v.foreign, v.redundant = m.dataset.foreign, m.files.redundant.slots
 	v.diskHangs = m.diskHangs()
+	v.legacy = m.legacy
 	v.cpu = m.timers.starvation.state
 	if m.recovery.undecided != "" {
 		v.undecided = m.describe(m.recovery.undecided)

@@ -43,6 +43,10 @@ var netTable = []row{
 		extension("The port on which the cluster looks like one standalone server; 0 disables it. It requires `cluster-enabled` and `port`. A TLS-only node uses `proxy-tls-port` instead."),
 	integer("proxy-tls-port", 0, 0, 65535).fixed().
 		extension("The same for TLS clients. It requires `tls-port`."),
+	choice("proxy-split-writes", "auto", "auto", "yes", "no").shared().
+		extension("With `yes`, the proxy splits MSET, DEL and UNLINK by slot, and keeps the order of writes only within a slot. " +
+			"`auto` means `yes` in a cluster that has run 0.6.0 or older, and otherwise `no`. It does not affect tenants. " +
+			"See [Writes across slots](../develop/tenants.md#writes-across-slots)."),
 	integer("dashboard-port", 0, 0, 65535).local().
 		extension("The HTTP port of the [dashboard](../operate/dashboard.md); 0 disables it."),
 	special("dashboard-bind", addressCodec{}, Value{}).flag(manyWords).local().

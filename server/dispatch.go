@@ -73,6 +73,9 @@ func (w *worker) execute(c *conn, args [][]byte) verdict {
 	if c.scope.placeScripting != nil && (spec.Cats&core.CatScripting != 0 || spec == w.s.specs.exec) {
 		return c.scope.placeScripting(w, c, spec, args)
 	}
+	if c.scope.placePublish != nil && spec.Name == "publish" {
+		return c.scope.placePublish(w, c, spec, args)
+	}
 	if spec.Cats&core.CatDangerous != 0 && w.s.search.Definitions.FlushMayDrop(&w.cx) {
 		return w.placeDroppingFlush(c, spec, args)
 	}

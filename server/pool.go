@@ -153,6 +153,36 @@ func (w *worker) offloadCopy(c *conn, own [][]byte, release func()) {
 	})
 }
 
+// replyLater gives the bound command, which has run and holds no lock, an integer reply that takes a wait.
+func (w *worker) replyLater(c *conn, wait func() int64) {
+	if w.l == nil {
+		var reply int64
+		w.callOutside(c, func() { reply = wait() })
+		w.w.Int(reply)
+		return
+	}
+	p := w.s.pool
+	c.frozen = c.viewRunning(w.s, w.cx.Args)
+	c.park(parkOffload)
+	w.s.tasks.Go(func() {
+		reply := wait()
+		activity.Command(func() {
+			w := p.getFor(c)
+			w.w.Int(reply)
+			c.owner.post(p.complete(w, c, nil, finished, nil))
+		})
+	})
+}
+
+// getFor borrows a worker for the offloaded command of a connection. complete gives it back.
+func (p *pool) getFor(c *conn) *worker {
+	w := p.get()
+	w.w.Buf, w.w.Proto, w.mark = nil, c.Proto, 0
+	w.current = c
+	w.repl.needs.exactFor, w.repl.needs.offset = c, commit.Unknown
+	return w
+}
+
 // executeLarge is execute for a tenant's request of n bytes, at least largeRequest. On an event loop, the command keeps
 // its goroutine and its query buffer, and the call does not return. logRequest may be nil.
 func (w *worker) executeLarge(c *conn, args [][]byte, n int, logRequest func()) verdict {
@@ -207,10 +237,7 @@ func (p *pool) run(c *conn, args [][]byte) {
 	if limit == p.requests || spec != nil && spec.QueriesDB {
 		growStack(0)
 	}
-	w := p.get()
-	w.w.Buf, w.w.Proto, w.mark = nil, c.Proto, 0
-	w.current = c
-	w.repl.needs.exactFor, w.repl.needs.offset = c, commit.Unknown
+	w := p.getFor(c)
 	answer := p.complete(w, c, args, w.execute(c, args), limit)
 	<-limit
 	c.owner.post(answer)

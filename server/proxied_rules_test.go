@@ -18,6 +18,7 @@ func startProxyNode(t *testing.T, directives ...string) dbNode {
 	port, err := testserver.FreePorts(2)
 	require.NoError(t, err)
 	n := startNode(t, false, append(directives, "--port", strconv.Itoa(port), "--proxy-port", strconv.Itoa(port+1), "--bind", "127.0.0.1",
+		"--proxy-split-writes", "yes",
 		"--cluster-enabled", "yes", "--cluster-databases", "4", "--cluster-pinned-from", "1")...)
 	node := dbNode{n, n.dial(), n.s.bus.node.View().MyID(), strconv.Itoa(port)}
 	form(t, testserver.Shards(1), n)

@@ -73,6 +73,8 @@ type clientKind struct {
 	refusal func(c *conn, spec *core.Spec, args [][]byte) string
 	// placeScripting replaces worker.place for EXEC and the scripting commands.
 	placeScripting func(w *worker, c *conn, spec *core.Spec, args [][]byte) verdict
+	// placePublish replaces worker.place for PUBLISH.
+	placePublish func(w *worker, c *conn, spec *core.Spec, args [][]byte) verdict
 	// queuedForm returns what a transaction queues for a command that may need the global lock, or nil to refuse it.
 	queuedForm func(env *core.Env, spec *core.Spec, args [][]byte) *core.Spec
 	// routeKeyless may route a command without keys, or with shard channels, in place of worker.routeKeys.
@@ -90,8 +92,8 @@ func init() {
 	applierClient = clientKind{replays: true}
 	proxyClient = clientKind{
 		standalone: true, forwarded: true,
-		refusal: proxyRefusal, placeScripting: placeProxiedScripts, routeKeyless: routeProxied,
-		redirection: core.ProxyRedirect, intercept: frameRefusal,
+		refusal: proxyRefusal, placeScripting: placeProxiedScripts, placePublish: placeProxiedPublish,
+		routeKeyless: routeProxied, redirection: core.ProxyRedirect, intercept: frameRefusal,
 	}
 	tenantClient = proxyClient // tenants connect only through the proxy
 	tenantClient.routeKeyless = routeTenant

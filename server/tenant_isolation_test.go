@@ -35,7 +35,7 @@ func TestTenantIsolation(t *testing.T) {
 		fmt.Sprint(number), fmt.Sprint("k ", number), fmt.Sprint("k k replace db ", number), fmt.Sprint("0 ", number)}
 	for i, name := range []string{"hidden", "admin"} {
 		v := victim{writer: tc.login(0, name), listener: tc.login(1, name), blocked: tc.login(1, name)}
-		v.writer.talk("client setname hidden;mset k hidden hidden hidden;watch k", "OK", "OK", "OK")
+		v.writer.talk("client setname hidden;set k hidden;set hidden hidden;watch k", "OK", "OK", "OK", "OK")
 		v.sha = v.writer.value("SCRIPT", "LOAD", "return 'hidden'").Str
 		id := v.blocked.id()
 		shapes = append(shapes, id, "id "+id, "on bcast redirect "+v.listener.id(), v.sha, v.sha+" 0")

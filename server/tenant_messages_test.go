@@ -65,10 +65,7 @@ func checkTenantChannels(tc *tenantCluster) {
 			}
 			c.talk("PUBSUB CHANNELS;PUBSUB NUMPAT;PUBSUB SHARDCHANNELS;PUBSUB SHARDNUMSUB s", `*[$"`+name+`"]`, ":1", `*[$"s"]`, ":1]")
 			require.Equal(tc.t, 1, strings.Count(c.do(append([]string{"PUBSUB", "NUMSUB"}, namespaces...)...), ":1"))
-			count := ":0" // of the publisher's node
-			if strings.HasPrefix(name, "pin") {
-				count = ":1"
-			}
+			const count = ":1"
 			require.Equal(tc.t, count, c.do("PUBLISH", asOnTheBus, name+strings.Repeat(".", 100_000)))
 			sub.talk("", fmt.Sprintf(`$%q $"%s...`, asOnTheBus, name))
 			c.talk("MULTI;PUBLISH c "+name+";EXEC", "OK", "QUEUED", count)

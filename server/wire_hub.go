@@ -122,7 +122,13 @@ func (s *Server) handlePublish(x *core.Ctx) {
 		x.W.Error("OOM Too many of this tenant's messages are waiting for other nodes")
 		return
 	}
-	x.W.Int(int64(s.hub.Publish(&w.publisher, x, tenant, node)))
+	receivers, sent := s.hub.Publish(&w.publisher, x, tenant, node)
+	// A client of the proxy would take 0 for a lost message. Outside a transaction or script, placeProxiedPublish finds out.
+	w.pubsub.onlyRemote = receivers == 0 && sent && scopeOf(x).standalone && x.Spec.Name == "publish"
+	if w.pubsub.onlyRemote {
+		receivers = 1
+	}
+	x.W.Int(int64(receivers))
 }
 
 // topicQuery returns the handler of a PUBSUB subcommand. It also tells a proxy whether subscriptions have moved lately.

@@ -19,7 +19,7 @@ func (s *Server) openProxy() {
 	drain := &s.life.leaving.drain
 	s.net.proxy = proxy.New(proxy.Options{
 		Env: &s.env, Users: s.access.Users, Log: s.log, Scripts: s.scripting.replicator, Linger: &drain.linger,
-		Host: proxyHost{s, s.cfg.Var("cluster-node-timeout")},
+		Host: proxyHost{s, s.cfg.Var("cluster-node-timeout"), s.cfg.Var("proxy-split-writes")},
 	})
 	drain.proxy = s.net.proxy
 	drain.setProxyOpen = func(open bool) error {
@@ -55,6 +55,7 @@ func (s *Server) serveProxy(nc net.Conn, from *listener) {
 type proxyHost struct {
 	s       *Server
 	timeout config.Var
+	split   config.Var
 }
 
 func (h proxyHost) Dial(ctx context.Context, addr string, tls bool) (net.Conn, error) {
@@ -68,5 +69,9 @@ func (h proxyHost) Redirect(node string, tenant slots.Tenant, tracker, target in
 func (h proxyHost) HasShutDown(node string) bool { return h.s.bus.node.HasShutDown(node) }
 
 func (h proxyHost) Limits() proxy.Limits {
-	return proxy.Limits{Parser: h.s.lim.authenticated.Load(), NodeTimeout: time.Duration(h.timeout.Load()) * time.Millisecond}
+	return proxy.Limits{
+		Parser:      h.s.lim.authenticated.Load(),
+		NodeTimeout: time.Duration(h.timeout.Load()) * time.Millisecond,
+		SplitWrites: proxy.SplitWrites(h.split.Load()),
+	}
 }

@@ -95,6 +95,7 @@ type workerPubsub struct {
 	interested   bool // the other nodes know what the current command will subscribe to
 	writing      bool // a write command is running whose effects are wanted
 	backpressure bool // the command has published faster than subscribers receive
+	onlyRemote   bool // the last PUBLISH was a proxy client's, and only other nodes can have delivered it
 }
 
 // workerLease is a worker's copy of the node's lease (cluster_failover.go).

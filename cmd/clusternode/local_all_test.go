@@ -19,7 +19,9 @@ func TestLocalAll(t *testing.T) {
 	p.prints("Ctrl-C stops")
 	app := dial(t, proxyPort)
 	require.Equal(t, "+OK", app.do("FT.CREATE", "i", "SCHEMA", "t", "TEXT"))
-	require.Equal(t, "+OK", app.do("MSET", "a", "1", "b", "2"))
+	require.Equal(t, "+OK", app.do("SET", "a", "1"))
+	require.Equal(t, "+OK", app.do("SET", "b", "2"))
+	require.Contains(t, app.do("MSET", "a", "3", "b", "3"), "CROSSSLOT")
 	require.Equal(t, "+OK", dial(t, port).do("ACL", "SETUSER", "app", "on", ">secret"))
 	require.Equal(t, "+OK", dial(t, port+1).do("AUTH", "app", "secret"))
 	p.stop()
@@ -27,5 +29,6 @@ func TestLocalAll(t *testing.T) {
 	p = launch(t, nil, args...)
 	p.prints("Ctrl-C stops")
 	require.Equal(t, ":2", dial(t, proxyPort+1).do("EXISTS", "a", "b"))
+	require.Contains(t, dial(t, proxyPort+1).do("DEL", "a", "b"), "CROSSSLOT", "a restart does not make the cluster an old one")
 	p.stop()
 }

@@ -12,6 +12,7 @@ func TestLocalProxy(t *testing.T) {
 	t.Parallel()
 	port, proxy := freePorts(t, 3), freePorts(t, 3)
 	args := []string{"local", "--proxy", "--port", strconv.Itoa(port), "--proxy-port", strconv.Itoa(proxy), "--replicas", "0", "--dir", t.TempDir()}
+	args = append(args, "--proxy-split-writes", "yes")
 	p := launch(t, nil, args...)
 	p.prints("Ctrl-C stops")
 	require.Contains(t, p.output(), fmt.Sprintf("redis://127.0.0.1:%d/0   database 0 is sharded", proxy))

@@ -34,6 +34,7 @@ type batch struct {
 	requests []request
 	backends []*backend // that have some
 	routed   bool       // some go to the owners of slots
+	writes   bool       // some are writes
 }
 
 // maxBatch bounds the requests in flight.
@@ -59,12 +60,18 @@ func (s *session) forward(r request) error {
 			return err
 		}
 		r.to = b
+	} else if s.wouldReorder(&r) {
+		if err := s.drain(); err != nil {
+			return err
+		}
+		return s.forward(r) // the routes or the backend may have changed meanwhile
 	}
 	if !r.to.inBatch {
 		r.to.inBatch, t.backends = true, append(t.backends, r.to)
 	}
 	r.to.tracing.writing = r.to.tracing.writing || r.writes
 	t.requests, t.routed = append(t.requests, r), t.routed || r.target == toOwner
+	t.writes = t.writes || r.writes
 	return s.send(r.to, r.raw)
 }
 
@@ -78,7 +85,7 @@ func (s *session) drain() error {
 	defer func() {
 		clear(requests)
 		clear(t.backends)
-		t.requests, t.backends, t.routed = requests[:0], t.backends[:0], false
+		*t = batch{requests: requests[:0], backends: t.backends[:0]}
 	}()
 	if err := s.transmitBatch(); err != nil {
 		return err

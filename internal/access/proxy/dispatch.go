@@ -92,10 +92,12 @@ func (s *session) executeKeyed(c call, k kind) error {
 	switch r, crosses := s.requestFor(c); {
 	case !crosses:
 		return s.forward(r)
-	case k == splittable:
-		return s.split(c)
+	case k != splittable:
+		return s.refuse(c, core.ErrShardedCrossSlot)
+	case c.spec.Is(core.Write) && !s.splitsWrites():
+		return s.refuse(c, core.ErrSplitWrite)
 	}
-	return s.refuse(c, core.ErrShardedCrossSlot)
+	return s.split(c)
 }
 
 // executeSpecial handles the commands that depend on more than their keys.

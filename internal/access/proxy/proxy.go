@@ -35,6 +35,7 @@ type Host interface {
 type Limits struct {
 	Parser      *resp.Limits // for authenticated clients
 	NodeTimeout time.Duration
+	SplitWrites SplitWrites
 }
 
 // State says what a session is doing.

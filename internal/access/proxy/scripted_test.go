@@ -54,6 +54,7 @@ type scene struct {
 	links  map[string]net.Conn // by the node's name
 	opened map[string][]reactor.Pipe
 	down   map[string]bool
+	split  SplitWrites
 }
 
 // play runs a script on a fake clock. It fails if the session sends anything else, even long after the script's end.
@@ -79,7 +80,7 @@ func play(t *testing.T, script func(s *scene)) {
 }
 
 func newScene(t testing.TB, r reactor.Reactor) *scene {
-	s := &scene{t: t, links: map[string]net.Conn{}, opened: map[string][]reactor.Pipe{}, down: map[string]bool{}}
+	s := &scene{t: t, links: map[string]net.Conn{}, opened: map[string][]reactor.Pipe{}, down: map[string]bool{}, split: SplitAlways}
 	env := &core.Env{Table: core.NewTable(nil, families.All()...), Cluster: s}
 	s.proxy = New(Options{Env: env, Host: s, Log: redislog.New(redislog.Options{Out: io.Discard})})
 	s.assign(usualSlots)
@@ -114,7 +115,9 @@ func (s *scene) View() *cluster.View {
 }
 
 func (s *scene) Limits() Limits {
-	return Limits{Parser: &anonymousLimits, NodeTimeout: scriptedTimeout}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return Limits{Parser: &anonymousLimits, NodeTimeout: scriptedTimeout, SplitWrites: s.split}
 }
 
 func (s *scene) HasShutDown(string) bool { return false }

@@ -21,7 +21,10 @@ func (h *Hub[C, O]) Receive(stopping <-chan struct{}, tenant slots.Tenant, shard
 		case <-time.After(time.Millisecond):
 		}
 	}
-	h.publish(nil, tenant, sharded, channel, text, exclusion[C, O]{proxied: sharded && h.Replays.Relocated()})
+	except := exclusion[C, O]{proxied: sharded && h.Replays.Relocated()}
+	if h.publish(nil, tenant, sharded, channel, text, except) > 0 && !sharded {
+		h.deliveries.note(tenant, channel)
+	}
 }
 
 // busInterest decides when to tell the other nodes that this node needs no messages.

@@ -48,5 +48,6 @@
 //	queue.go         queueing and delivery
 //	backpressure.go  the limit on all queues
 //	bus.go           messages from other nodes, and what this node asks them for
+//	receivers.go     the receivers of a message on other nodes
 //	query.go         the PUBSUB subcommands
 package hub

@@ -21,6 +21,10 @@ type Hub[C, O comparable] struct {
 	Fence     proxy.BusFence
 	publishes proxy.Publishes
 
+	// These count the receivers of a proxy client's message on other nodes.
+	Remote     RemoteReceivers
+	deliveries deliveries
+
 	interest    busInterest
 	subscribers atomic.Int64 // connections in subscriber mode
 	backlog     atomic.Int64 // bytes in all queues

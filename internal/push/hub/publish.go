@@ -20,9 +20,9 @@ func (h *Hub[C, O]) excludes(e exclusion[C, O], s *Subscriber[C, O]) bool {
 	return s == e.selves[0] || s == e.selves[1] || e.proxied && h.host.Proxied(s.conn)
 }
 
-// Publish executes PUBLISH or SPUBLISH in a tenant's namespace, and returns the number of receivers on this node. bus
-// is nil without cluster support.
-func (h *Hub[C, O]) Publish(p *Publisher[C, O], x *core.Ctx, tenant slots.Tenant, bus *gossip.Node) (receivers int) {
+// Publish executes PUBLISH or SPUBLISH in a tenant's namespace, and returns the number of receivers on this node, and
+// whether the message has gone to other nodes. bus is nil without cluster support.
+func (h *Hub[C, O]) Publish(p *Publisher[C, O], x *core.Ctx, tenant slots.Tenant, bus *gossip.Node) (receivers int, sent bool) {
 	channel, text, sharded := x.Args[1], x.Args[2], x.Spec.Name == "spublish"
 	var except exclusion[C, O]
 	switch {
@@ -38,14 +38,15 @@ func (h *Hub[C, O]) Publish(p *Publisher[C, O], x *core.Ctx, tenant slots.Tenant
 		progress = h.publishes.Begin()
 	}
 	receivers = h.publish(p, tenant, sharded, channel, text, except)
-	if overBus && bus.PublishFor(tenant, sharded, channel, text) {
+	sent = overBus && bus.PublishFor(tenant, sharded, channel, text)
+	if sent {
 		p.unflushed = bus
 	}
 	if tenant == 0 { // a tenant's long script must not delay the subscribers of others
 		p.extend(&progress)
 	}
 	progress.End()
-	return receivers
+	return receivers, sent
 }
 
 // Announce publishes a message of the node itself, such as a Sentinel event, to its own subscribers.

@@ -88,6 +88,7 @@ func TestProxyApps(t *testing.T) {
 	}
 	c := chaos.Start(t, chaos.Plan{
 		Server: ours(t), Primaries: 3, Replicas: 1, Timeout: 4 * time.Second, Synchronous: true, Proxy: true, Voters: 3, Tenants: true,
+		Args: []string{"--proxy-split-writes", "yes"}, // for Django's delete_many in database 0
 	})
 	var all proxyRuns
 	for i, a := range proxyApps {

@@ -36,7 +36,9 @@ func TestProxyVisitor(t *testing.T) {
 		sharded, pinned, value := connect(0), connect(15), strconv.Itoa(i)
 		poll.Until(t, func() bool { return pinned.Set(ctx, "a", value, 0).Err() == nil }, "the node may still be joining")
 		require.NoError(t, pinned.Rename(ctx, "a", "b").Err())
-		require.NoError(t, sharded.MSet(ctx, "a", value, "b", value, "c", value).Err())
+		for _, key := range []string{"a", "b", "c"} {
+			require.NoError(t, sharded.Set(ctx, key, value, 0).Err())
+		}
 		require.Equal(t, []any{value, value, value}, sharded.MGet(ctx, "a", "b", "c").Val())
 		require.ErrorContains(t, sharded.Rename(ctx, "a", "b").Err(), "CROSSSLOT")
 	}

@@ -40,7 +40,7 @@ type partialCluster struct {
 func startPartialCluster(t *testing.T) *partialCluster {
 	g := newGroup(t, "--cluster-shards 3 --cluster-replicas 0 --cluster-require-full-coverage no "+
 		"--cluster-databases 16 --cluster-pinned-from 1 --cluster-secret a-secret-of-some-length "+
-		"--masterauth "+adminPassword)
+		"--proxy-split-writes yes --masterauth "+adminPassword)
 	common, proxies := g.args, map[*node]string{}
 	for i := range 3 {
 		port := strconv.Itoa(freePort(t))

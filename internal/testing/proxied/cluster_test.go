@@ -32,6 +32,7 @@ func start(t *testing.T, directives ...string) *node {
 	port, err := testserver.FreePort()
 	require.NoError(t, err)
 	args := strings.Fields("--cluster-node-timeout 10000 --repl-diskless-sync-delay 0 --cluster-databases 16 --cluster-pinned-from 1 --proxy-port " + strconv.Itoa(port))
+	args = append(args, "--proxy-split-writes", "yes")
 	n := &node{Server: testserver.StartNodes(t, bin, 1, append(args, directives...)...)[0], t: t, proxy: "127.0.0.1:" + strconv.Itoa(port)}
 	n.id = n.do("CLUSTER MYID").Str
 	return n

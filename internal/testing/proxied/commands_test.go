@@ -58,6 +58,17 @@ func TestShardedDatabase(t *testing.T) {
 	require.Equal(t, want, found)
 }
 
+func TestWritesAcrossSlotsNeedAChoice(t *testing.T) {
+	t.Parallel()
+	nodes := form(t, 3, "--proxy-split-writes", "auto")
+	c := nodes[0].client(0)
+	c.expect("SET a 1;MSET a 2 b 2;DEL a b;UNLINK a b", "+OK", "-CROSSSLOT...", "-CROSSSLOT...", "-CROSSSLOT...")
+	c.expect("MSET b 3 {b}2 3;MGET a b", "+OK", `*[$"1" $"3"]`)
+	require.Contains(t, c.reply("MSET a 2 b 2"), "proxy-split-writes yes")
+	nodes.all("CONFIG SET proxy-split-writes yes")
+	c.expect("MSET a 2 b 2;DEL a b", "+OK", ":2")
+}
+
 func TestPinnedDatabase(t *testing.T) {
 	t.Parallel()
 	nodes := form(t, 3)
@@ -96,7 +107,7 @@ func TestSubscriber(t *testing.T) {
 	nodes := form(t, 3, "--client-output-buffer-limit", "pubsub 1mb 0 0")
 	c, publisher := nodes[0].client(0), nodes[1].client(0)
 	c.expect("SUBSCRIBE news;GET a;PING", `*[$"subscribe" $"news" :1]`, "-ERR Can't execute 'get'...", `*[$"pong" $""]`)
-	publisher.expect("SET a 1;PUBLISH news now", "+OK", ":0")
+	publisher.expect("SET a 1;PUBLISH news now;PUBLISH other now;GET a", "+OK", ":1", ":0", `$"1"`)
 	c.receives(`*[$"message" $"news" $"now"]`)
 	c.expect("UNSUBSCRIBE;GET a;SUBSCRIBE news", `*[$"unsubscribe" $"news" :0]`, `$"1"`, `*[$"subscribe" $"news" :1]`)
 
