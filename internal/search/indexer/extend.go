@@ -1,18 +1,14 @@
 package indexer
 
 import (
-	"context"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"clusternode/internal/search/schema"
 	"clusternode/internal/search/source"
 )
-
-// textPatience is how long after the addition of a TEXT field other queries wait for it, because their
-// words apply to all TEXT fields. A small index is complete by then.
-const textPatience = time.Second
 
 // extension is the progress of the scan that indexes the fields which FT.ALTER has added.
 type extension struct {
@@ -63,35 +59,26 @@ func (w *writer) finishExtension() {
 
 // bypass says whether a query may be answered before an extension ends.
 type bypass struct {
-	began     time.Time // of the extension that it is about
-	allowed   bool
-	notBefore time.Time
+	began   time.Time // of the extension that it is about
+	allowed bool
 }
 
-func (r *Reader) findBypass(ctx context.Context) bypass {
+func (r *Reader) findBypass() bypass {
 	l := r.live
 	l.mu.Lock()
 	e, def := l.extension, l.def
 	l.mu.Unlock()
-	b := bypass{began: e.began}
-	if !e.running || r.scope.UsesOnly == nil || !r.scope.UsesOnly(e.oldFields) {
-		return b
+	if !e.running || r.scope.UsesOnly == nil {
+		return bypass{began: e.began}
 	}
-	b.allowed = true
-	if slices.ContainsFunc(def.Fields[e.oldFields:], func(f schema.Field) bool { return f.Type == schema.Text && !f.NoIndex }) {
-		wait := time.Until(e.began.Add(textPatience))
-		if deadline, ok := ctx.Deadline(); ok {
-			wait = min(wait, time.Until(deadline)/2)
-		}
-		b.notBefore = time.Now().Add(wait)
-	}
-	return b
+	// A FILTER may name a new field, which then decides what the index contains.
+	namedInFilter := func(f schema.Field) bool { return def.Filter != "" && strings.Contains(def.Filter, f.Name) }
+	allowed := !slices.ContainsFunc(def.Fields[e.oldFields:], namedInFilter) && r.scope.UsesOnly(e.oldFields)
+	return bypass{e.began, allowed}
 }
 
 // lacksFieldsLocked reports whether the query must wait for an extension.
-func (r *Reader) lacksFieldsLocked() bool {
-	return r.live.extension.running && (!r.bypass.allowed || time.Now().Before(r.bypass.notBefore))
-}
+func (r *Reader) lacksFieldsLocked() bool { return r.live.extension.running && !r.bypass.allowed }
 
 // extendedAgainLocked reports whether fields were added after findBypass.
 func (r *Reader) extendedAgainLocked() bool {

@@ -1,7 +1,6 @@
 package indexer
 
 import (
-	"context"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -27,11 +26,7 @@ func TestQueriesBypassAnExtension(t *testing.T) {
 		}
 
 		f.define("i", "PREFIX 1 k SCHEMA n NUMERIC n AS again NUMERIC n AS words TEXT")
-		ctx, cancel := context.WithCancel(t.Context())
-		cancel()
-		_, err := f.Open(ctx, oldFields, "i")
-		require.ErrorContains(t, err, "being built", "words apply to the new field")
-		require.Equal(t, numbers{"k1": 1, "k2": 2}, f.read(oldFields), "but the wait is limited")
+		require.Equal(t, numbers{"k1": 1, "k2": 2}, f.read(oldFields))
 		status, _ := f.Status(0, "i")
 		require.True(t, status.Indexing)
 	}, "k1")

@@ -26,20 +26,14 @@ var (
 // overlayChanges acquires a private view that has the unpublished changes. The caller holds all slots
 // of the database, so the writer can publish only keys that are queued now.
 func (r *Reader) overlayChanges(ctx context.Context) error {
-	keys, complete, err := r.acquireWithChanges()
+	keys, err := r.acquireWithChanges()
 	if err != nil {
 		return err
 	}
-	if !complete {
-		all := map[string]slots.Slot{}
-		if err := r.listAllKeys(all); err == nil {
-			keys = all
-			r.setView(nil)
-		} else if r.view == nil {
+	if r.view == nil {
+		if err := r.listAllKeys(keys); err != nil {
 			return err
 		}
-	}
-	if r.view == nil {
 		empty := r.live.owner.newIndex(r.def, new(memory.Heap))
 		empty.Publish()
 		r.view = empty.Acquire()
@@ -54,24 +48,24 @@ func (r *Reader) overlayChanges(ctx context.Context) error {
 	return r.overlay(ctx, keys)
 }
 
-// acquireWithChanges acquires the published view and returns the queued keys. During a build, it leaves
-// the view nil. If complete is false, a query outside a transaction would wait.
-func (r *Reader) acquireWithChanges() (keys map[string]slots.Slot, complete bool, err error) {
+// acquireWithChanges acquires the published view and returns the queued keys. It leaves the view nil
+// if a query outside a transaction would wait for a build.
+func (r *Reader) acquireWithChanges() (keys map[string]slots.Slot, err error) {
 	l := r.live
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if chans.IsClosed(l.closed) || r.extendedAgainLocked() {
-		return nil, false, errRedefined
+		return nil, errRedefined
 	}
 	r.def, r.source, r.version = l.def, l.source.Load(), l.version
 	keys = map[string]slots.Slot{}
-	if l.completeLocked() && (!l.extension.running || r.bypass.allowed) {
+	if l.completeLocked() && !r.lacksFieldsLocked() {
 		r.view = l.index.Acquire()
 		for c := l.queue.first; c != nil; c = c.next {
 			keys[c.key] = c.slot
 		}
 	}
-	return keys, r.view != nil && !r.lacksFieldsLocked(), nil
+	return keys, nil
 }
 
 func (r *Reader) listAllKeys(keys map[string]slots.Slot) error {

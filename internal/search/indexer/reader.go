@@ -45,7 +45,7 @@ type Scope struct {
 	InUnit bool
 	// Now decides what has expired in a unit, in Unix milliseconds. 0 is the clock.
 	Now int64
-	// UsesOnly reports whether the query names only the first fields of the schema. It need not wait then
+	// UsesOnly reports whether the query reads only the first fields of the schema. It need not wait then
 	// while FT.ALTER adds the others. Nil means that it needs all fields.
 	UsesOnly func(fields int) bool
 }
@@ -93,7 +93,7 @@ func (in *Indexer) Open(ctx context.Context, scope Scope, name string) (*Reader,
 }
 
 func (r *Reader) open(ctx context.Context) (err error) {
-	r.bypass = r.findBypass(ctx)
+	r.bypass = r.findBypass()
 	if r.scope.InUnit {
 		err = r.overlayChanges(ctx)
 	} else {
@@ -145,10 +145,6 @@ func (r *Reader) awaitChanges(ctx context.Context) error {
 	l := r.live
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var bypassOpens <-chan time.Time
-	if wait := time.Until(r.bypass.notBefore); wait > 0 {
-		bypassOpens = time.After(wait)
-	}
 	for newest := l.queue.seq; !l.completeLocked() || !l.queue.passed(newest) || r.extendedAgainLocked() || r.lacksFieldsLocked(); {
 		if chans.IsClosed(l.closed) || r.extendedAgainLocked() {
 			return errRedefined
@@ -167,7 +163,6 @@ func (r *Reader) awaitChanges(ctx context.Context) error {
 		l.hurryWriter()
 		select {
 		case <-progress:
-		case <-bypassOpens:
 		case <-ctx.Done():
 		}
 		l.mu.Lock()

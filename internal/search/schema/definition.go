@@ -1,6 +1,9 @@
 package schema
 
-import "reflect"
+import (
+	"reflect"
+	"slices"
+)
 
 // KeyType is the type of the keys that an index covers.
 type KeyType uint8
@@ -159,3 +162,8 @@ type VectorOptions struct {
 
 // BlobSize returns the bytes of one vector.
 func (v VectorOptions) BlobSize() int { return v.Dim * v.Type.Size() }
+
+// HasTextFrom reports whether a field at position first or later has indexed text.
+func (d *Definition) HasTextFrom(first int) bool {
+	return slices.ContainsFunc(d.Fields[min(first, len(d.Fields)):], func(f Field) bool { return f.Type == Text && !f.NoIndex })
+}

@@ -56,8 +56,12 @@ func DecodeQuestion(data []byte) (*Question, error) {
 	return q, r.Err(errMalformed)
 }
 
-// UsesOnly reports whether the terms name no field of the index except the first ones.
-func (q *Question) UsesOnly(_ *schema.Definition, fields int) bool {
+// UsesOnly reports whether the answer depends on no field of the index except the first ones. Words are looked up in
+// all TEXT fields, whichever the terms name.
+func (q *Question) UsesOnly(def *schema.Definition, fields int) bool {
+	if def.HasTextFrom(fields) {
+		return false
+	}
 	return !slices.ContainsFunc(q.terms, func(t *term) bool { return len(t.fields) > 0 && slices.Max(t.fields) >= fields })
 }
 
