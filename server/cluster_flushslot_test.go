@@ -71,3 +71,12 @@ func TestSlotCommandsFromPrimary(t *testing.T) {
 		require.Contains(t, c.do("INFO", "stats"), "unexpected_error_replies:0")
 	})
 }
+
+func TestSlotFlushesFollowRenamedFlushes(t *testing.T) {
+	t.Parallel()
+	n := startCluster(t, 1, false, "--rename-command", "flushall", "", "--rename-command", "flushdb", "secret")[0]
+	n.dial().talk("SET b 1;CLUSTER FLUSHSLOT 3300;TRIMSLOTS RANGES 1 0 16383;EXISTS b",
+		"OK", "rename-command hides", "rename-command hides", ":1")
+	n = startCluster(t, 1, false, "--rename-command", "flushall", "")[0]
+	n.dial().talk("SET b 1;CLUSTER FLUSHSLOT 3300;EXISTS b", "OK", "OK", ":0")
+}

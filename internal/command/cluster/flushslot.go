@@ -81,8 +81,16 @@ func trimSlots(c *core.Ctx) {
 }
 
 func canDeleteSlots(c *core.Ctx) bool {
-	if c.Env.Cluster == nil && !c.C.Has(core.ClientPrimary) {
+	table := c.Env.Table
+	switch {
+	case c.C.Has(core.ClientPrimary):
+		return true
+	case c.Env.Cluster == nil:
 		c.W.Error(resp.ErrNoCluster)
+		return false
+	case table.Renamed("flushall") && table.Renamed("flushdb"): // the operator wants no client to delete keys in bulk
+		c.W.Error("ERR '" + c.Spec.FullName() + "' is disabled, because rename-command hides FLUSHALL and FLUSHDB. " +
+			"List the keys with CLUSTER GETKEYSINSLOT and delete them, or restart the node without those directives")
 		return false
 	}
 	return true

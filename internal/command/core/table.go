@@ -131,6 +131,12 @@ func (t *Table) Rename(from, to string) error {
 	return nil
 }
 
+// Renamed reports whether a command can no longer be called by its own lower-case name.
+func (t *Table) Renamed(name string) bool {
+	s := t.byName[name]
+	return s == nil || s.Name != name
+}
+
 // fastBits keeps Table.fast less than a quarter full, so that nearly every name is found in one step.
 const fastBits = 11
 
