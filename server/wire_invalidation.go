@@ -32,7 +32,11 @@ func (h invalidationHost) LoopOf(c *conn) int {
 }
 
 func (invalidationHost) Describe(c *conn) invalidation.Description[connOwner] {
-	return invalidation.Description[connOwner]{State: &c.track, Owner: c.owner, Tenant: c.scope.space()}
+	d := invalidation.Description[connOwner]{State: &c.track, Owner: c.owner, Tenant: c.scope.space()}
+	if u := c.scope.restricted(); u != nil && !u.MayReadEverything() {
+		d.Reader = u
+	}
+	return d
 }
 
 func (invalidationHost) Protocol(c *conn) (version int, subscribed bool) {
@@ -88,9 +92,9 @@ func (i invalidationWorker) PushAfterReply(data []byte) {
 	i.w.outbox.ownLast = append(i.w.outbox.ownLast, data...)
 }
 
-func (i invalidationWorker) CollectChange(prefixes *tracking.Prefixes, key []byte, by tracking.Client) {
+func (i invalidationWorker) CollectChange(prefixes *tracking.Prefixes, db int, key []byte, by tracking.Client) {
 	w := i.w
-	w.prefixes.changes.Add(prefixes, key, by)
+	w.prefixes.changes.Add(prefixes, db, key, by)
 	if w.l != nil && !w.prefixes.sending && w.prefixes.changes.Any() {
 		w.prefixes.sending = true
 		l := w.l // the loop may have another worker when the message arrives

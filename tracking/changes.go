@@ -2,6 +2,7 @@ package tracking
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 	"strings"
 	"unsafe"
@@ -26,20 +27,21 @@ type changed struct{ keys []change }
 // nobody.
 type change struct {
 	begin, end int
+	db         int
 	by         Client
 }
 
 // Largest memory that is kept from one round to the next, bytes of keys.
 const keptChanges = 64 << 10
 
-// Add remembers a change of key by a client, or 0, for the prefixes that it
+// Add remembers a change of key in a database by a client, or 0, for the prefixes that it
 // has now.
-func (c *Changes) Add(t *Prefixes, key []byte, by Client) {
+func (c *Changes) Add(t *Prefixes, db int, key []byte, by Client) {
 	c.found = t.match(key, c.found[:0])
 	if len(c.found) == 0 {
 		return
 	}
-	at := change{begin: len(c.log), end: len(c.log) + len(key), by: by}
+	at := change{begin: len(c.log), end: len(c.log) + len(key), db: db, by: by}
 	c.log = append(c.log, key...)
 	if c.byPrefix == nil {
 		c.byPrefix = make(map[*Prefix]*changed)
@@ -70,7 +72,7 @@ func (c *Changes) compact() {
 		keys := c.sorted(list.keys)
 		list.keys = list.keys[:0]
 		for _, k := range keys {
-			list.keys = append(list.keys, change{begin: len(log), end: len(log) + len(k.Name), by: k.By})
+			list.keys = append(list.keys, change{begin: len(log), end: len(log) + len(k.Name), db: k.DB, by: k.By})
 			log = append(log, k.Name...)
 			c.size += len(k.Name) + changeBytes
 		}
@@ -84,12 +86,13 @@ func (c *Changes) Any() bool { return len(c.log) > 0 || len(c.byPrefix) > 0 }
 // Key is a changed key.
 type Key struct {
 	Name []byte
+	DB   int
 	By   Client // who changed it last, 0 for nobody
 }
 
 // Take calls f with each prefix and its changed keys, both in the order of
-// their bytes and each once, and forgets them. Neither slice nor keys may be
-// kept.
+// their bytes, and forgets them. A key appears once for each database. Neither
+// slice nor keys may be kept.
 func (c *Changes) Take(f func(p *Prefix, keys []Key)) {
 	if !c.Any() {
 		return
@@ -109,16 +112,18 @@ func (c *Changes) Take(f func(p *Prefix, keys []Key)) {
 	}
 }
 
-// sorted returns the keys, ascending, each with its last change.
+// sorted returns the keys, ascending, each with its last change in each database.
 func (c *Changes) sorted(list []change) []Key {
 	key := func(at change) []byte { return c.log[at.begin:at.end] }
-	slices.SortStableFunc(list, func(a, b change) int { return bytes.Compare(key(a), key(b)) })
+	slices.SortStableFunc(list, func(a, b change) int {
+		return cmp.Or(bytes.Compare(key(a), key(b)), cmp.Compare(a.db, b.db))
+	})
 	out := make([]Key, 0, len(list))
 	for _, at := range list {
-		if n := len(out); n > 0 && bytes.Equal(out[n-1].Name, key(at)) {
+		if n := len(out); n > 0 && out[n-1].DB == at.db && bytes.Equal(out[n-1].Name, key(at)) {
 			out[n-1].By = at.by
 		} else {
-			out = append(out, Key{key(at), at.by})
+			out = append(out, Key{key(at), at.db, at.by})
 		}
 	}
 	return out

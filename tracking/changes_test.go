@@ -16,10 +16,10 @@ func TestRepeatedChangesTakeBoundedMemory(t *testing.T) {
 	prefixes.Add("", 1)
 	prefixes.Add("b", 2)
 	a, b := strings.Repeat("a", 1000), strings.Repeat("b", 1000)
-	changes.Add(&prefixes, []byte("once"), 3)
+	changes.Add(&prefixes, 0, []byte("once"), 3)
 	for i := range Client(10_000) {
-		changes.Add(&prefixes, []byte(a), i)
-		changes.Add(&prefixes, []byte(b), i+1)
+		changes.Add(&prefixes, 0, []byte(a), i)
+		changes.Add(&prefixes, 0, []byte(b), i+1)
 	}
 	require.Less(t, len(changes.log), compactFrom+10_000)
 	got := map[string]Client{}

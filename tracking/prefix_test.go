@@ -48,7 +48,7 @@ func TestChangesAgainstTwin(t *testing.T) {
 				}
 			case op < 9:
 				key, by := word(6), Client(r.IntN(4))
-				changes.Add(&fast, []byte(key), by)
+				changes.Add(&fast, 0, []byte(key), by)
 				for p := range slow {
 					if strings.HasPrefix(key, p) {
 						if pending[p] == nil {
@@ -133,7 +133,7 @@ func BenchmarkChanges(b *testing.B) {
 	var changes Changes
 	key := []byte("prefix:123:some key")
 	for i := range b.N {
-		changes.Add(&prefixes, key, 0)
+		changes.Add(&prefixes, 0, key, 0)
 		if i%16 == 0 {
 			changes.Take(func(*Prefix, []Key) {})
 		}

@@ -158,9 +158,26 @@ func (u *User) MayRead(x *core.Ctx, key []byte) bool {
 		if s.checksDatabases(x.Spec, x.C.DB) && s.checkDatabases(x.Spec, x.Args, x.C.DB).Reason != Allowed {
 			return false
 		}
-		return s.allKeys || s.allowsKey(key, accessFor(core.KeyAccess))
+		return s.readsKey(key)
 	})
 }
+
+// MayReadEverything reports whether one selector allows reading all keys of all databases that the user can see.
+func (u *User) MayReadEverything() bool {
+	return slices.ContainsFunc(u.selectors, func(s *Selector) bool { return s.ofTenant || s.allKeys && !s.limitsDatabases })
+}
+
+// MayReadIn reports whether any selector allows reading a key in a database, whatever its commands.
+func (u *User) MayReadIn(db int, key []byte) bool {
+	return slices.ContainsFunc(u.selectors, func(s *Selector) bool { return s.allowsDatabase(db) && s.readsKey(key) })
+}
+
+// MayReadAnywhere is MayReadIn for any database.
+func (u *User) MayReadAnywhere(key []byte) bool {
+	return slices.ContainsFunc(u.selectors, func(s *Selector) bool { return s.readsKey(key) })
+}
+
+func (s *Selector) readsKey(key []byte) bool { return s.allKeys || s.allowsKey(key, read) }
 
 // MayListen reports whether a subscription to a channel or pattern may continue.
 func (u *User) MayListen(name string, isPattern bool) bool {

@@ -1,6 +1,7 @@
 package invalidation
 
 import (
+	"bytes"
 	"slices"
 	"sync"
 	"time"
@@ -16,12 +17,12 @@ type housekeepingChanges struct {
 }
 
 // collectHousekeeping records a change without a worker. Housekeeping has no rounds, so a timer sends the changes.
-func (s *Service[C, O]) collectHousekeeping(space *tracking.Space, key []byte) {
+func (s *Service[C, O]) collectHousekeeping(space *tracking.Space, db int, key []byte) {
 	h := &s.housekeeping
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	scheduled := h.changes.Any()
-	h.changes.Add(&space.Prefixes, key, 0)
+	h.changes.Add(&space.Prefixes, db, key, 0)
 	if !scheduled && h.changes.Any() {
 		time.AfterFunc(time.Millisecond, s.BroadcastHousekeeping)
 	}
@@ -40,23 +41,36 @@ func (s *Service[C, O]) Broadcast(w Worker[C, O], changes *tracking.Changes) {
 	changes.Take(func(p *tracking.Prefix, keys []tracking.Key) { s.broadcastPrefix(w, p, keys) })
 }
 
-// broadcastPrefix sends the changed keys of one prefix. A client with NOLOOP that has changed some of them gets a
-// message without those.
+// audience selects the keys of a broadcast that some clients get. The zero value selects all.
+type audience struct {
+	reader Reader          // nil if they may read all keys
+	except tracking.Client // a client with NOLOOP, whose own changes are left out, or 0
+}
+
+func (a audience) gets(k *tracking.Key) bool {
+	return (a.except == 0 || k.By != a.except) && (a.reader == nil || a.reader.MayReadIn(k.DB, k.Name))
+}
+
+// broadcastPrefix sends the changed keys of one prefix. Clients that get the same keys share a message.
 func (s *Service[C, O]) broadcastPrefix(w Worker[C, O], p *tracking.Prefix, keys []tracking.Key) {
-	to := p.Clients()
-	if len(to) == 0 {
-		return
-	}
-	if writers := s.noLoopWriters(keys, to); len(writers) > 0 {
-		to = slices.DeleteFunc(slices.Clone(to), func(id tracking.Client) bool { return writers[id] })
-		for id := range writers {
-			if push := keysPush(keys, id); push != nil {
-				s.send(w, &notice{to: []tracking.Client{id}, kind: ofPrefix, push: push})
-			}
+	clients := p.Clients()
+	writers := s.noLoopWriters(keys, clients)
+	audiences := map[audience][]tracking.Client{}
+	for _, id := range clients {
+		t := s.clients.find(id)
+		if t == nil {
+			continue
 		}
+		a := audience{reader: s.host.Describe(t.conn).Reader}
+		if writers[id] {
+			a.except = id
+		}
+		audiences[a] = append(audiences[a], id)
 	}
-	if len(to) > 0 {
-		s.send(w, &notice{to: to, kind: ofPrefix, push: keysPush(keys, 0)})
+	for a, to := range audiences {
+		if push := keysPush(keys, a); push != nil {
+			s.send(w, &notice{to: to, kind: ofPrefix, push: push})
+		}
 	}
 }
 
@@ -84,25 +98,24 @@ func (s *Service[C, O]) noLoopWriters(keys []tracking.Key, clients []tracking.Cl
 	return writers
 }
 
-// keysPush returns the message for the keys, or nil if there are none. It omits those that the client except has
-// changed, unless except is 0.
-func keysPush(keys []tracking.Key, except tracking.Client) []byte {
-	n, size := 0, 0
+// keysPush returns the message for an audience, or nil if it gets none of the sorted keys.
+func keysPush(keys []tracking.Key, a audience) []byte {
+	names, size := make([][]byte, 0, len(keys)), 0
 	for i := range keys {
-		if except == 0 || keys[i].By != except {
-			n++
-			size += len(keys[i].Name) + 16
+		name := keys[i].Name
+		repeated := len(names) > 0 && bytes.Equal(names[len(names)-1], name) // in another database
+		if !repeated && a.gets(&keys[i]) {
+			names = append(names, name)
+			size += len(name) + 16
 		}
 	}
-	if n == 0 {
+	if len(names) == 0 {
 		return nil
 	}
 	w := pushWriter(size)
-	w.Array(n)
-	for i := range keys {
-		if except == 0 || keys[i].By != except {
-			w.Bulk(keys[i].Name)
-		}
+	w.Array(len(names))
+	for _, name := range names {
+		w.Bulk(name)
 	}
 	return w.Buf
 }

@@ -18,6 +18,10 @@
 // As in Redis, a key is tracked by its name. A change in another database counts, unless that belongs to another
 // tenant.
 //
+// No client gets the name of a key that its user may not read. A broadcast leaves such keys out. Any other message
+// becomes an invalidation of all keys: a client may have cached the key before its permissions changed, and the target
+// of a REDIRECT may serve the cache of another user.
+//
 // # Ordering
 //
 //   - An invalidation for the client whose command is running follows that command's reply and its other pushes.

@@ -56,6 +56,15 @@ type Description[O any] struct {
 	State  *State
 	Owner  O
 	Tenant slots.Tenant
+	Reader Reader // nil if the client may read all keys
+}
+
+// Reader is a user who may read only some keys. It is immutable and comparable.
+type Reader interface {
+	// MayReadIn reports whether the user may read a key in a database.
+	MayReadIn(db int, key []byte) bool
+	// MayReadAnywhere reports whether the user may read a key of that name in any database.
+	MayReadAnywhere(key []byte) bool
 }
 
 // Worker is the caller, if it executes commands. Housekeeping passes nil instead.
@@ -69,5 +78,5 @@ type Worker[C, O any] interface {
 	// PushAfterReply sends data to the current client, after its reply and its other pushes.
 	PushAfterReply(data []byte)
 	// CollectChange adds a key to the changes that the worker will pass to [Service.Broadcast].
-	CollectChange(prefixes *tracking.Prefixes, key []byte, by tracking.Client)
+	CollectChange(prefixes *tracking.Prefixes, db int, key []byte, by tracking.Client)
 }

@@ -1,6 +1,7 @@
 package invalidation
 
 import (
+	"bytes"
 	"iter"
 
 	clientcmd "clusternode/internal/command/client"
@@ -52,15 +53,30 @@ func (s *Service[C, O]) findTarget(id int64, tenant slots.Tenant) (target C, own
 // redirected returns the push that gives target the body of another client's invalidation.
 func (s *Service[C, O]) redirected(target C, tenant slots.Tenant, body []byte) iter.Seq2[C, []byte] {
 	return func(yield func(C, []byte) bool) {
-		switch version, subscribed := s.host.Protocol(target); {
-		case s.host.Describe(target).Tenant != tenant: // it has logged in again meanwhile
-		case s.host.RedirectsToProxy(target): // its subscriptions may be on another node
-			yield(target, append([]byte(core.ProxyRedirected), body...))
-		case version > 2:
-			yield(target, append([]byte(invalidatePush), body...))
-		case subscribed:
-			yield(target, append([]byte(invalidateMessage), body...))
+		d := s.host.Describe(target)
+		if d.Tenant != tenant { // it has logged in again meanwhile
+			return
 		}
+		var head string
+		switch version, subscribed := s.host.Protocol(target); {
+		case s.host.RedirectsToProxy(target): // its subscriptions may be on another node
+			head = core.ProxyRedirected
+		case version > 2:
+			head = invalidatePush
+		case subscribed:
+			head = invalidateMessage
+		default:
+			return
+		}
+		shown := body
+		if isNull := !bytes.HasPrefix(body, []byte("*")); !isNull && !mayReadAll(d.Reader, body) {
+			version := 3
+			if head == invalidateMessage {
+				version = 2
+			}
+			shown = flushNotice(nil).body(version)
+		}
+		yield(target, append([]byte(head), shown...))
 	}
 }
 

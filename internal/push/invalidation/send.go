@@ -2,6 +2,8 @@ package invalidation
 
 import (
 	"iter"
+	"math"
+	"slices"
 
 	clientcmd "clusternode/internal/command/client"
 	"clusternode/resp"
@@ -63,6 +65,18 @@ func (n *notice) body(version int) []byte {
 		return w.Buf
 	}
 	return n.push[len(invalidatePush):]
+}
+
+// mayReadAll reports whether a reader, which may be nil, may get the body of an invalidation. If not, it must be told
+// to drop all keys instead, because it may have cached them.
+func mayReadAll(r Reader, body []byte) bool {
+	if r == nil {
+		return true
+	}
+	limits := resp.AuthenticatedLimits(math.MaxInt32)
+	keys, n, err := new(resp.Parser).Next(body, nil, &limits) // an array of keys has the form of a request
+	complete := err == nil && n == len(body) && len(keys) > 0 && body[0] == '*'
+	return complete && !slices.ContainsFunc(keys, func(key []byte) bool { return !r.MayReadAnywhere(key) })
 }
 
 // send posts a notice to the owners of its clients. w is nil for housekeeping. The caller may hold slot locks.
@@ -167,6 +181,10 @@ func (s *Service[C, O]) route(t *tracker[C], version int, n *notice) (r routing[
 	if mode&clientcmd.TrackingOn == 0 || switchedToBcast {
 		return r
 	}
+	client := s.host.Describe(t.conn)
+	if n.kind != ofFlush && !mayReadAll(client.Reader, n.body(3)) { // its user or its permissions have changed
+		n = flushNotice(nil)
+	}
 	if t.state.relayed.Load() {
 		if !s.host.Replica() { // the proxy learns of the change from the primary
 			r.push = n.push
@@ -180,7 +198,7 @@ func (s *Service[C, O]) route(t *tracker[C], version int, n *notice) (r routing[
 		}
 		return r
 	}
-	tenant := s.host.Describe(t.conn).Tenant
+	tenant := client.Tenant
 	target, owner, found := s.findTarget(targetID, tenant)
 	if !found {
 		r.push = t.state.breakRedirect(targetID, version)

@@ -86,7 +86,7 @@ func (s *Service[C, O]) Changed(w Worker[C, O], by *State, k *core.Key) {
 		s.send(w, keyNotice(k.Bytes, s.clients.only(space, readers), by))
 	}
 	if space.Prefixes.Len() > 0 {
-		w.CollectChange(&space.Prefixes, k.Bytes, by.id)
+		w.CollectChange(&space.Prefixes, k.DB, k.Bytes, by.id)
 	}
 }
 
@@ -111,9 +111,9 @@ func (s *Service[C, O]) Removed(w Worker[C, O], db int, key []byte, expired bool
 	switch {
 	case space.Prefixes.Len() == 0:
 	case w != nil:
-		w.CollectChange(&space.Prefixes, key, 0)
+		w.CollectChange(&space.Prefixes, db, key, 0)
 	default:
-		s.collectHousekeeping(space, key)
+		s.collectHousekeeping(space, db, key)
 	}
 }
 
