@@ -340,6 +340,19 @@ func (n *Node) PublishFor(tenant slots.Tenant, sharded bool, channel, message []
 	return n.d.pubsub.publish(tenant, kind, channel, message)
 }
 
+// Wanted reports whether Publish would now send a message to any node.
+func (n *Node) Wanted(sharded bool) bool {
+	to := n.d.pubsub.targets.Load()
+	list, kind := to.all, InChannels
+	if sharded {
+		list, kind = to.shard, InShard
+	}
+	return slices.ContainsFunc(list, func(p *pubsubPeer) bool {
+		l := p.link.Load()
+		return l == nil || Interest(l.pubsub.wants.Load())&kind != 0
+	})
+}
+
 // PublishBacklog returns the largest share of its send buffer that a link for messages has used. Links to the standbys
 // of other regions do not count, because publishers must not be refused for them.
 func (n *Node) PublishBacklog() (share float64) {

@@ -43,7 +43,7 @@ func (p *Part) Create(hash uint64, key []byte, t Type, enc Encoding, n int, lru 
 	if len(key) > MaxKey || n > MaxValue {
 		return Cell{}, ErrTooLong
 	}
-	e, at, err := p.create(hash, entrySize(len(key), n, false), false, false)
+	e, at, err := p.create(hash, key, entrySize(len(key), n, false), false, false)
 	if err != nil {
 		return Cell{}, err
 	}

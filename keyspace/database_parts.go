@@ -29,6 +29,8 @@ type shard struct {
 	keys    atomic.Int64
 	expires atomic.Int64
 	trees   atomic.Int64 // keys whose values have trees
+	// changed marks the slots in which a command that has not ended may have created or removed a key; see settle.go.
+	changed [slots.Count / shards / 64]atomic.Uint64
 	arena   *arena.Arena
 	space   *object.Space // of the arena
 	coded   codedCounts

@@ -30,6 +30,8 @@ type tenantData struct {
 	dbs    [slots.TenantDatabases]atomic.Pointer[database]
 	used   atomic.Int64 // bytes of live blocks in its arenas, including staged ones
 
+	flushesBegun, flushesEnded atomic.Uint64 // see BeginPartialFlush
+
 	indexes  atomic.Int64 // bytes of its IndexAccounts that are not pending
 	accounts int          // open IndexAccounts; guarded by ks.mu
 }

@@ -113,7 +113,8 @@
 // the slot's partitions in all databases. Code that holds the gate needs no slot lock. A snapshot's
 // mutexes come after the slot lock: first that of a stripe of the queue, then that of the queue or
 // of the snapshot. So do the mutexes of a deadlineIndex and then of its deadlineQueue, and
-// those of compression: first that of a tour, then that of the queue or the library.
+// those of compression: first that of a tour, then that of the queue or the library. So does that
+// of a listing. Only the holder of [CrossSlot] may sleep for a slot while it holds others.
 //
 // A goroutine that sleeps for a slot ([Executor.LockSlot]) leaves the keyspace while it sleeps. An
 // event loop never sleeps for a slot; it queues a Waiter ([Keyspace.LockOrWait]).
@@ -136,6 +137,7 @@
 //   - Locks: gate.go, pin.go, lock.go and lockqueue.go. probe.go detects locks that make no
 //     progress.
 //   - SCAN and RANDOMKEY: scan.go for a partition, walk.go for a database.
+//   - DBSIZE and KEYS, which see no half of a command: settle.go and listing.go.
 //   - WATCH: watch.go. Clients that are blocked on keys: queue.go.
 //   - Indexes: observer.go reports changes to them, and index_account.go counts their memory.
 //   - Eviction: evict.go for the policies, evict_sample.go and evict_sweep.go for sampling,

@@ -60,13 +60,15 @@ type Executor struct {
 
 	// AfterWait, if set, is called when Enter or Yield has waited for the gate.
 	AfterWait func()
+	// Interrupt, once it is closed, makes Count and List give up instead of waiting. It may be nil.
+	Interrupt <-chan struct{}
 
 	name string
 	// LockSlot queues waiter and sleeps on turn.
 	waiter Waiter
 	turn   chan struct{}
 	pinned bool
-	_      [31]byte
+	_      [23]byte
 }
 
 // NewExecutor registers an executor. Call Close to unregister it.

@@ -86,6 +86,10 @@ type database struct {
 	watched  slotBits // slots with watchers, or keys that somebody waits for
 	marks    [markKinds]slotMarks
 
+	// See settle.go and listing.go.
+	settled  atomic.Uint64        // incremented before a slot loses its mark in shard.changed
+	listings sharedList[*listing] // they change under ks.mu
+
 	released  atomic.Bool  // its arenas are empty
 	guests    atomic.Int32 // see Guest; changed by executors that have entered
 	abandoned bool         // the last of them gives it back; set under the gate

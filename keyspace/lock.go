@@ -64,6 +64,9 @@ const (
 // keys, but work like slot locks and can be taken together with them.
 const ExtraLocks = 1024
 
+// CrossSlot is the first of them. Only its holder may wait for a slot while it holds others, which rules out deadlocks.
+const CrossSlot = slots.Slot(slots.Count)
+
 type lockTable struct {
 	words  [slots.Count + ExtraLocks]atomic.Uint32
 	shards [queueShards]lockShard

@@ -57,7 +57,7 @@ func (p *Part) Put(hash uint64, key []byte, t Type, enc Encoding, value []byte, 
 	}
 	e, at := p.view(hash).find(p.arena, hash, key)
 	if !e.Exists() {
-		e, at, err := p.create(hash, entrySize(len(key), len(value), hasExpire), hasExpire, false)
+		e, at, err := p.create(hash, key, entrySize(len(key), len(value), hasExpire), hasExpire, false)
 		if err == nil {
 			e.write(p, key, t, enc, value, expireAt, hasExpire, lru)
 			p.countTrees(false, e.hasTrees())
@@ -68,6 +68,9 @@ func (p *Part) Put(hash uint64, key []byte, t Type, enc Encoding, value []byte, 
 			}
 		}
 		return e, err
+	}
+	if e.HasExpire() { // if it has expired, this creates the key for clients
+		p.noteChange(hash, key, replacement, e.ExpireAt())
 	}
 	if hasExpire && expireAt < e.deadline() {
 		p.noteDeadline(ttlDeadlines, hash, expireAt)
@@ -126,7 +129,7 @@ func (p *Part) forgetValue(e Entry) {
 
 // create allocates a block of size bytes for a new key and inserts it into the table. The caller
 // writes the entry. If fresh is set, arena.Zeroed applies to the block.
-func (p *Part) create(hash uint64, size int, hasExpire, fresh bool) (Entry, place, error) {
+func (p *Part) create(hash uint64, key []byte, size int, hasExpire, fresh bool) (Entry, place, error) {
 	v, err := p.makeRoom(hash)
 	if err != nil {
 		return Entry{}, place{}, err
@@ -141,6 +144,7 @@ func (p *Part) create(hash uint64, size int, hasExpire, fresh bool) (Entry, plac
 	if err != nil {
 		return Entry{}, place{}, ErrOOM
 	}
+	p.noteChange(hash, key, creation, 0)
 	at := v.insert(hash, r, hasExpire)
 	p.addKeys(1)
 	if hasExpire {
@@ -186,6 +190,7 @@ func (p *Part) removeAt(v view, hash uint64, e Entry, at place) {
 	if p.Observed() {
 		p.reportRemoval(e)
 	}
+	p.noteChange(hash, e.Key(), removal, e.deadline())
 	r, hadExpire := at.b.refs[at.i], e.HasExpire()
 	if e.hasTrees() {
 		p.discard(e.detach(p.space))
@@ -337,6 +342,7 @@ func (p *Part) Clear() {
 // detachTable moves the table and its entries to rest, which leaves p empty. It marks the watchers
 // of those keys as dirty.
 func (p *Part) detachTable(rest *Part) {
+	p.noteClearing()
 	if p.watched != nil {
 		p.replaced(nil, unixMillis())
 	}

@@ -41,7 +41,7 @@ func (p *Part) Grow(hash uint64, key []byte, t Type, enc Encoding, lru uint32, s
 
 func (p *Part) createZero(hash uint64, key []byte, t Type, enc Encoding, lru uint32, size int) (Entry, error) {
 	total := entrySize(len(key), size, false)
-	e, _, err := p.create(hash, total, false, true)
+	e, _, err := p.create(hash, key, total, false, true)
 	if err != nil {
 		return e, err
 	}

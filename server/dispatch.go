@@ -149,8 +149,7 @@ func (w *worker) runLocked(c *conn, spec *core.Spec) verdict {
 	case spec.Blocks && !w.inGate:
 		w.callOutside(c, func() { w.runTimed(c, spec) })
 	case spec.Lock == core.LockScan && !w.inGate:
-		w.runTimed(c, spec)
-		w.serveUnlocked(c)
+		w.runScan(c, spec)
 	default:
 		w.runTimed(c, spec)
 		if len(w.cx.Ready) > 0 {

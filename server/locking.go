@@ -123,10 +123,24 @@ func (w *worker) placeSpecial(c *conn, spec *core.Spec, args [][]byte) (*core.Sp
 	return spec, finished
 }
 
+// runScan runs a command that locks slots by itself, on a pooled worker. It gives up only to wait no longer for a busy script.
+func (w *worker) runScan(c *conn, spec *core.Spec) {
+	mark := len(w.w.Buf)
+	w.x.Interrupt = c.scope.busySignal(spec)
+	w.runTimed(c, spec)
+	w.x.Interrupt = nil
+	if w.cx.GaveUp {
+		w.cx.GaveUp, w.w.Buf = false, w.w.Buf[:mark]
+		w.reject(c, spec, c.scope.busyReply())
+	}
+	w.serveUnlocked(c)
+}
+
 // placeExclusive runs a command under the global lock. While a long command runs, a loop
 // parks the connection instead of waiting for the lock.
 func (w *worker) placeExclusive(c *conn, spec *core.Spec) (v verdict) {
 	if w.cx.FlushesKeyByKey() {
+		defer w.s.ks.BeginPartialFlush(slots.TenantOf(c.DB))()
 		if v, stopped := w.flushSlots(c, spec); stopped {
 			return v
 		}

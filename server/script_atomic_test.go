@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/script/locks"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 )
@@ -55,19 +56,121 @@ func TestScriptsAreAtomicWithUndeclaredKeys(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) { run(t, start()) })
 }
 
-// Two scripts hold one slot each and then want the other's. The one without writes restarts.
-func TestDeadlockedScriptRestarts(t *testing.T) {
+// Two scripts hold one slot each and then want the other's. The second starts again before it has written.
+func TestScriptsThatLeaveTheirSlotDoNotDeadlock(t *testing.T) {
 	t.Parallel()
 	n := startCluster(t, 1, false)[0]
-	writer, reader, admin := n.dial(), n.dial(), n.dial()
+	admin := n.dial()
 	admin.do("CONFIG", "SET", "busy-reply-threshold", "0")
-	const await = "while redis.call('PUBSUB', 'NUMSUB', 'go')[2] == 0 do end "
-	writer.send("EVAL", "redis.call('SET', 'a', 1) "+await+"return redis.call('SET', 'b', 1)", "1", "a")
-	reader.send("EVAL", "local b = redis.call('GET', 'b') "+await+"return {redis.call('GET', 'a'), b}", "1", "b")
-	n.awaitLongScripts(2)
+	for name, tc := range map[string]struct{ header, leave string }{
+		"undeclared key":    {"", "redis.call('INCR', ARGV[1])"},
+		"node-wide command": {"#!lua\n", "redis.call('DBSIZE')"},
+	} {
+		admin.do("FLUSHALL")
+		body := tc.header + "redis.call('INCR', KEYS[1])" + luaAwaitGo + tc.leave + " return 'whole' --"
+		a, b, subscriber := n.dial(), n.dial(), n.dial()
+		a.send("EVAL", body+"a", "1", "a", "b")
+		n.awaitScriptWrite()
+		b.send("EVAL", body+"b", "1", "b", "a")
+		poll.Until(t, func() bool {
+			p := n.s.scripting.cache.ByBody([]byte(body + "b"))
+			return p != nil && locks.Reach(p.Reach.Load()) == locks.AnySlot
+		})
+		require.Equal(t, ":0", admin.do("EXISTS", "b"), name)
+		subscriber.do("SUBSCRIBE", "go")
+		require.Equal(t, `$"whole"$"whole"`, a.read()+b.read(), name)
+		subscriber.do("UNSUBSCRIBE")
+	}
+}
+
+func TestReachOfScripts(t *testing.T) {
+	t.Parallel()
+	s := startNode(t, false).s
+	for body, want := range map[string]locks.Reach{
+		"redis.call('SET', KEYS[1], ARGV[1], unpack(ARGV, 2))":      locks.OwnSlot,
+		"redis.call('MSET', KEYS[1], 1, KEYS[2], 2)":                locks.OwnSlot,
+		"redis.call('DEL', unpack(KEYS)) redis.call('TIME')":        locks.OwnSlot,
+		"redis.call('BLPOP', KEYS[1], 0)":                           locks.OwnSlot,
+		"redis.call('XGROUP', 'CREATE', KEYS[1], 'g', '$')":         locks.OwnSlot,
+		"redis.call('PUBLISH', ARGV[1], 1)":                         locks.OwnSlot,
+		"#!lua\nredis.call('GET', KEYS[1] .. ':x')":                 locks.OwnSlot,
+		"redis.call('GET', KEYS[1] .. ':x')":                        locks.Unproven,
+		"redis.call('MSET', KEYS[1], unpack(ARGV))":                 locks.Unproven,
+		"redis.call('RENAME', KEYS[1], unpack(ARGV))":               locks.Unproven,
+		"redis.call('ZUNIONSTORE', KEYS[1], 1, ARGV[1])":            locks.Unproven,
+		"redis.call('SORT', KEYS[1], 'STORE', ARGV[1])":             locks.Unproven,
+		"redis.call('SELECT', 1)":                                   locks.Unproven,
+		"#!lua\nredis.call('KEYS', '*')":                            locks.Unproven,
+		"#!lua\nredis.call(ARGV[1])":                                locks.Unproven,
+		"#!lua\nredis.call('CLUSTER', ARGV[1])":                     locks.Unproven,
+		"#!lua flags=allow-cross-slot-keys\nredis.call('GET', 'a')": locks.AnySlot,
+	} {
+		p, err := s.scripting.cache.Load([]byte(body), false)
+		require.NoError(t, err)
+		assert.Equal(t, want, locks.ReachOf(p, s.env.Table), body)
+	}
+}
+
+// Scripts and functions that stay in their slot run beside one that has left its own.
+func TestScriptsInTheirSlotRunInParallel(t *testing.T) {
+	t.Parallel()
+	n := startCluster(t, 1, false)[0]
+	long, c := n.dial(), n.dial()
+	c.do("CONFIG", "SET", "busy-reply-threshold", "0")
+	c.do("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function('f', function(k) return redis.call('INCR', k[1]) end)")
+	long.send("EVAL", "redis.call('INCR', 'c')"+luaAwaitGo, "1", "a")
+	n.awaitScriptWrite()
+	require.Equal(t, ":1", c.do("EVAL", "return redis.call('INCR', KEYS[1])", "1", "b"))
+	require.Equal(t, ":2", c.do("FCALL", "f", "1", "b"))
+	require.Equal(t, `$"2"`, c.do("EVAL", "return redis.call('GET', KEYS[1] .. '')", "1", "b"))
+	c.do("SUBSCRIBE", "go")
+	long.read()
+}
+
+func TestMessagesOfScriptFollowItsWrites(t *testing.T) {
+	t.Parallel()
+	nodes := startCluster(t, 2, false)
+	long, admin := nodes[0].dial(), nodes[0].dial()
+	admin.do("CONFIG", "SET", "busy-reply-threshold", "0")
+	subscribers := []*testClient{nodes[0].dial(), nodes[1].dial()}
+	for _, c := range subscribers {
+		c.do("SUBSCRIBE", "news")
+	}
+	long.send("EVAL", "redis.call('SET', KEYS[1], 1) redis.call('PUBLISH', 'news', 'script')"+luaAwaitGo, "1", "b")
+	nodes[0].awaitScriptWrite()
+	admin.do("PUBLISH", "news", "first")
+	for _, c := range subscribers {
+		require.Contains(t, c.read(), "first")
+	}
 	admin.do("SUBSCRIBE", "go")
-	require.Equal(t, "+OK", writer.read())
-	require.Equal(t, `*[$"1" $"1"]`, reader.read())
+	for _, c := range subscribers {
+		require.Contains(t, c.read(), "script")
+	}
+}
+
+func TestKeysAndDBSizeWaitForScript(t *testing.T) {
+	t.Parallel()
+	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
+		for _, first := range []string{"'DEL', 'a'", "'FLUSHALL'"} {
+			n := start("--busy-reply-threshold", "0")
+			long, counter, lister, admin := n.dial(), n.dial(), n.dial(), n.dial()
+			admin.do("SET", "a", "1")
+			long.send("EVAL", "redis.call("+first+")"+luaAwaitGo+"redis.call('SET', 'b', 1)", "0")
+			n.awaitScriptWrite()
+			counter.send("DBSIZE")
+			lister.send("KEYS", "*")
+			for range 20 { // gives them time to answer too early
+				admin.do("PING")
+			}
+			admin.do("SUBSCRIBE", "go")
+			require.Equal(t, `:1*[$"b"]`, counter.read()+lister.read(), first)
+		}
+
+		n := start("--busy-reply-threshold", "50")
+		n.dial().send("EVAL", "redis.call('SET', 'a', 1) "+endlessScript, "0")
+		n.awaitScriptWrite()
+		n.dial().talk("DBSIZE;KEYS *", "BUSY", "BUSY")
+	})
 }
 
 func TestScriptEffectsAreOneUnit(t *testing.T) {

@@ -9,7 +9,6 @@ import (
 	"clusternode/config"
 	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
-	"clusternode/internal/netx/pausing"
 	"clusternode/internal/script"
 	"clusternode/internal/script/locks"
 	"clusternode/internal/script/store"
@@ -22,7 +21,6 @@ var errScriptKilled = errtext.Wording("ERR Script killed by user with SCRIPT KIL
 type scripting struct {
 	specs     map[scriptSpecKey]*core.Spec // constant
 	threshold config.Var                   // busy-reply-threshold, ms; 0: never busy
-	waits     locks.Waits
 
 	busy      atomic.Pointer[chan struct{}] // closed while the node answers BUSY
 	busyReply atomic.Pointer[string]        // of the last busy script
@@ -39,7 +37,7 @@ type scripting struct {
 	tenants       *store.Tenants
 	scheduler     *locks.Scheduler
 	busyOfTenants atomic.Int64 // scripts
-	endTenantsAt  atomic.Int64 // when a shutdown ends their long scripts, or 0
+	endTenantsAt  atomic.Int64 // when a shutdown ends their long scripts that have not written, or 0
 }
 
 // longScript is a script that has run long enough for other clients to see and kill it.
@@ -86,17 +84,13 @@ func (r *scriptRun) Poll() error { return r.pollAt(r.w.tick()) }
 func (r *scriptRun) pollAt(now int64) error {
 	w := r.w
 	if u := &w.scripts.unit; u.budget.confined() {
-		switch overtime, err := u.budget.checkTime(now - u.began); {
-		case err != nil:
+		if err := u.budget.checkTime(now - u.began); err != nil {
 			return err
-		case !overtime:
-		case w.s.scripting.endTenantsAt.Load() != 0:
-			return errTenantShutdown
-		case w.s.pause.Wanted(pausing.ForFailover), w.s.busReplica(): // or another node has taken over already
-			return errTenantFailover
 		}
 		if w.l == nil && now-u.began > longCommand {
-			if end := w.s.scripting.endTenantsAt.Load(); end != 0 && now > end {
+			// Other commands of a transaction may have written.
+			mayBeHalfDone := r.wrote || u.program == nil
+			if end := w.s.scripting.endTenantsAt.Load(); end != 0 && now > end && !mayBeHalfDone {
 				return errTenantShutdown
 			}
 			u.budget.turn.Pace(u.began, now)
@@ -138,6 +132,9 @@ func (w *worker) becomeLong() {
 	r, s, t := &w.scripts.run, w.s, &w.s.scripting
 	if !r.running() || r.long != nil {
 		return
+	}
+	if u := &w.scripts.unit; u.budget.confined() && r.hasSlot && w.scripts.locks.Has(r.slot) {
+		s.ks.SettleOthers(r.slot, u.scope.space())
 	}
 	l := &longScript{program: r.program, args: r.args, began: r.began, fromPrimary: w.scripts.unit.scope.replays, tenant: w.scripts.unit.budget.tenant}
 	if r.long = l; r.wrote {
@@ -212,6 +209,13 @@ func (t *scripting) hasLongScript() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return len(t.long) > 0 || t.scheduler.AnySlow()
+}
+
+// runsSince reports whether a long script that began before a time is still running.
+func (t *scripting) runsSince(began int64) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.ContainsFunc(t.long, func(l *longScript) bool { return l.began <= began })
 }
 
 // longestScript returns for how long the oldest script has run that can make the whole node reply BUSY.

@@ -26,7 +26,6 @@ type scriptRun struct {
 	readOnly     bool
 	prefetching  bool // its first key; see prefetchScripts
 	wrote        bool // it has called a write command
-	hasEffects   bool // it has called a command that must not be repeated
 	unreplicated bool // redis.set_repl(redis.REPL_NONE)
 	lastError    string
 	endedBy      string // the error that has ended a tenant's script after a write
@@ -37,12 +36,6 @@ type scriptRun struct {
 }
 
 func (r *scriptRun) running() bool { return r.program != nil }
-
-// restartable reports whether running the unit again would go unnoticed. A function may
-// have changed its library's variables.
-func (r *scriptRun) restartable() bool {
-	return r.running() && r.program == r.w.scripts.unit.program && r.program.Library == nil && !r.hasEffects && !r.w.scripts.unit.scope.replays
-}
 
 // Call implements script.Host.
 func (r *scriptRun) Call(args [][]byte, proto int) (reply []byte, abort error) {
@@ -81,7 +74,6 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 		r.reject(spec, err.Error())
 		return nil
 	} else if err != nil {
-		w.scripts.unit.restart = r.restartable()
 		return err
 	}
 	if r.reject(spec, r.route(spec)) {
@@ -90,6 +82,11 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 	if c.scope.denials()&denyInSync != 0 && !r.wrote && w.s.specs.needsCommit(w.s.repl.Commits, &w.cx, nil, nil) {
 		r.reject(spec, errNoInSyncReplicas)
 		return nil
+	}
+	if spec.Is(core.Write | core.MayReplicate | core.Admin) {
+		if err := w.commitToRun(); err != nil {
+			return err
+		}
 	}
 	if r.long == nil && w.isLong(c, spec) {
 		w.becomeLong()
@@ -105,8 +102,10 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 		}
 		r.wrote = true
 	}
-	r.hasEffects = r.hasEffects || spec.Is(core.Write|core.MayReplicate|core.Admin)
 	w.callInUnit(c, spec)
+	if w.publisher.HasPostponed() {
+		return w.limitMessages()
+	}
 	return nil
 }
 

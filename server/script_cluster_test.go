@@ -150,7 +150,7 @@ func TestScriptInClusterTransactionKeepsBusRunning(t *testing.T) {
 	c.do("EVAL", endlessScript+" -- in MULTI", "0")
 	c.do("CLUSTER", "SAVECONFIG")
 	c.send("EXEC")
-	n.awaitLockWait()
+	poll.Until(t, func() bool { return n.s.ks.Locked(slots.Of([]byte("k")) - 1) }, "the transaction waits for the slot")
 	busRuns()
 	require.Equal(t, "+OK", admin.do("SCRIPT", "KILL"))
 	require.Contains(t, other.read(), "killed")

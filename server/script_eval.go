@@ -106,7 +106,7 @@ func (w *worker) parseEval(client *scope, spec *core.Spec, args [][]byte) (p *sc
 // the command have covered some of this, unless the script was unknown when it was queued.
 func (w *worker) refuseScript(client *scope, spec *core.Spec, p *script.Program) string {
 	denied := denial(w.s.denials.Load())
-	switch _, late := w.scripts.unit.budget.checkTime(w.last - w.scripts.unit.began); {
+	switch late := w.scripts.unit.budget.checkTime(w.last - w.scripts.unit.began); {
 	case client.replays:
 		return ""
 	case late != nil: // an earlier script of the transaction has used up the time

@@ -5,28 +5,47 @@ import (
 	"runtime"
 
 	"clusternode/internal/command/core"
+	"clusternode/internal/push/hub"
 	"clusternode/internal/script/locks"
+	"clusternode/internal/tenant"
 	"clusternode/slots"
 )
 
-var errScriptDeadlock = errors.New("ERR Script deadlocked with another script over keys outside its declared slot. Run it again, or set the allow-cross-slot-keys flag")
+// errRestart ends a run that has had no effect. No client gets it.
+var errRestart = errors.New("ERR Script must run again")
 
-// acquire adds a lock to those of the unit. It fails only to break a deadlock, or at shutdown.
+// commitToRun is called before a script has an effect or takes a further lock. A tentative unit needs crossSlotLock for
+// that, and cannot wait for it while it holds its slot. If the lock is busy, the unit starts again and waits then.
+func (w *worker) commitToRun() error {
+	u := &w.scripts.unit
+	if !u.tentative {
+		return nil
+	}
+	u.program.Reach.Store(uint32(locks.AnySlot))
+	if !w.s.ks.TryLock(crossSlotLock) {
+		u.restart = true
+		return errRestart
+	}
+	w.scripts.locks.Add(crossSlotLock)
+	u.tentative = false
+	return nil
+}
+
+// acquire adds a lock to those of the unit. It fails only if the unit has to restart, or at shutdown.
 func (w *worker) acquire(s slots.Slot) error {
 	if w.scripts.locks.Has(s) {
 		return nil
 	}
-	if p := w.scripts.run.program; p != nil && !p.CrossesSlots.Load() && !w.scripts.locks.Has(crossSlotLock) {
-		p.CrossesSlots.Store(true)
+	if err := w.commitToRun(); err != nil {
+		return err
 	}
 	for !w.s.ks.TryLock(s) {
 		// Most locks are free again within microseconds, sooner than a loop can be moved.
 		if w.l != nil && w.tick()-w.scripts.unit.began < longCommand {
 			continue
 		}
-		if !w.waitForLock(s) {
-			return errScriptDeadlock
-		}
+		w.becomeLong()
+		w.x.LockSlots([]slots.Slot{s})
 		break
 	}
 	w.scripts.locks.Add(s)
@@ -34,15 +53,6 @@ func (w *worker) acquire(s slots.Slot) error {
 		return w.abandonUnit()
 	}
 	return nil
-}
-
-func (w *worker) waitForLock(s slots.Slot) bool {
-	w.becomeLong()
-	wait := &locks.Wait{Holds: &w.scripts.locks, Wants: s, Restartable: w.scripts.run.restartable(), Cancel: make(chan struct{})}
-	waits := &w.s.scripting.waits
-	waits.Add(wait)
-	defer waits.Remove(wait)
-	return w.x.LockSlotsUnless([]slots.Slot{s}, wait.Cancel)
 }
 
 // acquireAll locks every slot, for a command that may use any key.
@@ -58,7 +68,7 @@ func (w *worker) acquireAll() error {
 
 // needsAllSlots reports whether the bound command may use any key, or takes the global lock.
 func needsAllSlots(x *core.Ctx, spec *core.Spec) bool {
-	return spec.Blocks || spec.LockFor(x.Env, x.Args) != core.LockKeys || spec.Name == "dbsize" && len(x.Keys) == 0
+	return spec.Blocks || spec.LockFor(x.Env, x.Args) != core.LockKeys
 }
 
 // acquireFor locks what the bound command needs.
@@ -93,6 +103,25 @@ func (w *worker) callInUnit(c *conn, spec *core.Spec) {
 		return
 	}
 	w.runTimed(c, spec)
+}
+
+// limitMessages sends the messages that the unit holds back, if they take too much memory. No subscriber may then read
+// a key that the unit has yet to write, so it first locks all that it can use.
+func (w *worker) limitMessages() error {
+	u := &w.scripts.unit
+	all, published := w.publisher.HeldBytes()
+	// A larger burst could overflow a link of the cluster bus, which all tenants share.
+	if all <= hub.MaxBacklog && (published <= tenant.SmallWork || !u.budget.confined()) {
+		return nil
+	}
+	if u.tentative || w.scripts.locks.Has(crossSlotLock) {
+		w.becomeLong()
+		if err := w.acquireAll(); err != nil {
+			return err
+		}
+	}
+	w.s.hub.SendPostponed(&w.publisher)
+	return nil
 }
 
 // execInUnit runs a bound command of a transaction that contains scripts.

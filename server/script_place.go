@@ -7,6 +7,8 @@ import (
 	"clusternode/internal/script"
 	"clusternode/internal/script/locks"
 	"clusternode/internal/script/store"
+	"clusternode/keyspace"
+	"clusternode/resp"
 )
 
 // A script unit is one EVAL or FCALL, or an EXEC that contains some or uses linked keys. It starts with the
@@ -14,9 +16,9 @@ import (
 // until its effects are in the replication stream. That makes it atomic.
 
 const (
-	// crossSlotLock serializes the scripts that are expected to lock slots on demand, so
-	// that they cannot deadlock each other. Outside cluster mode these are all scripts.
-	crossSlotLock = locks.CrossSlot
+	// crossSlotLock serializes the scripts that may lock slots on demand, so that
+	// they cannot deadlock each other. Outside cluster mode these are all scripts.
+	crossSlotLock = keyspace.CrossSlot
 	// inlineCompileLimit is the longest script that an event loop compiles, in bytes.
 	inlineCompileLimit = 4 << 10
 	// slowAfter is the number of long runs in a row after which a script starts on a pooled
@@ -38,7 +40,8 @@ type scriptUnit struct {
 
 	allSlots  bool // it holds every slot
 	usedGate  bool
-	restart   bool // it lost a deadlock, or its function was replaced, before it had any effect
+	tentative bool // it lacks crossSlotLock and may need it; see commitToRun
+	restart   bool // it needs crossSlotLock, or its function was replaced, before it had any effect
 	abandoned bool // the node is shutting down, and the effects are discarded
 }
 
@@ -98,6 +101,7 @@ func (w *worker) placeScripts(c *conn, spec *core.Spec, args [][]byte) verdict {
 
 // runUnit locks, runs and unlocks a unit.
 func (w *worker) runUnit(c *conn, spec *core.Spec, args [][]byte) verdict {
+	libraries := w.s.scripting.functions.Load()
 	program, long := w.planUnit(c, spec, args)
 	u := &w.scripts.unit
 	offload := w.l != nil && (long || w.s.ks.GateWanted() && !w.s.scripting.overtakesGate(u.budget))
@@ -115,8 +119,9 @@ func (w *worker) runUnit(c *conn, spec *core.Spec, args [][]byte) verdict {
 	w.scripts.locks.Begin(w.slots)
 	mark := len(w.w.Buf)
 	v := tooLong
-	if w.l == nil && program != nil && program.Library != nil && c.scope.functions().Function(args[1]) != program {
-		v, w.scripts.unit.restart = finished, true // a transaction that it waited for has replaced it
+	w.publisher.Hold()
+	if w.l == nil && w.planIsStale(c, libraries) {
+		v, w.scripts.unit.restart = finished, true
 	} else if !offload {
 		v = w.runLocked(c, spec)
 	} else if refusal, stopped := w.route(c, spec); stopped {
@@ -125,17 +130,30 @@ func (w *worker) runUnit(c *conn, spec *core.Spec, args [][]byte) verdict {
 	if w.scripts.unit.abandoned {
 		w.w.Buf, w.scripts.unit.restart = w.w.Buf[:mark], false
 		c.Flags |= core.ClientCloseAfterReply
+		w.publisher.Discard()
 	} else if w.scripts.unit.usedGate {
 		w.stopWorldInUnit(w.saveIfFlushed)
 	}
+	w.publisher.Release()
 	w.appendEffects()
 	w.scripts.locks.Release(w.s.ks)
 	return v
 }
 
+// planIsStale reports whether a function that the unit calls may have been replaced while it waited for its locks.
+// libraries were those of the node before that.
+func (w *worker) planIsStale(c *conn, libraries *script.Registry) bool {
+	u := &w.scripts.unit
+	if u.program == nil {
+		return !u.budget.confined() && w.s.scripting.functions.Load() != libraries
+	}
+	return u.program.Library != nil && c.scope.functions().Function(u.args[1]) != u.program
+}
+
 // planUnit lists the unit's first locks in w.slots, and predicts whether it is long.
 func (w *worker) planUnit(c *conn, spec *core.Spec, args [][]byte) (program *script.Program, long bool) {
 	w.collectSlots(c, spec)
+	u, single := &w.scripts.unit, spec != w.s.specs.exec
 	crosses := w.s.bus == nil || c.scope.replays || len(w.slots) == 0
 	plan := func(spec *core.Spec, args [][]byte) *script.Program {
 		if w.compilesSlowly(&c.scope, spec, args) {
@@ -143,16 +161,27 @@ func (w *worker) planUnit(c *conn, spec *core.Spec, args [][]byte) (program *scr
 			return nil
 		}
 		p, _ := w.s.scripting.findProgram(&c.scope, spec, args[1]) // the handler reports errors
-		if p != nil {
-			long = long || p.LongRuns.Load() >= slowAfter
-			crosses = crosses || p.CrossesSlots.Load() || p.Flags&script.AllowCrossSlotKeys != 0
-			if p.Library != nil {
-				w.slots = append(w.slots, store.FunctionLock(w.scripts.unit.budget.tenant, p.Library))
-			}
+		if p == nil {
+			crosses = true // it may be loaded before the handler looks again
+			return nil
+		}
+		long = long || p.LongRuns.Load() >= slowAfter
+		if p.Library != nil {
+			w.slots = append(w.slots, store.FunctionLock(u.budget.tenant, p.Library))
+		}
+		if crosses || u.budget.confined() {
+			return p
+		}
+		reach := locks.ReachOf(p, w.s.env.Table)
+		if single {
+			u.tentative, crosses = reach == locks.Unproven, reach == locks.AnySlot
+		} else { // a transaction cannot start again, and a script without keys may choose any slot
+			numKeys, _ := resp.ParseInt(args[2])
+			crosses = reach != locks.OwnSlot || numKeys <= 0
 		}
 		return p
 	}
-	if spec != w.s.specs.exec {
+	if single {
 		program = plan(spec, args)
 	} else {
 		long = c.queuedNeedsGate(w.cx.Env)
@@ -167,7 +196,7 @@ func (w *worker) planUnit(c *conn, spec *core.Spec, args [][]byte) (program *scr
 			}
 		}
 	}
-	if budget := &w.scripts.unit.budget; budget.confined() {
+	if budget := &u.budget; budget.confined() {
 		long = long || budget.startsInPool(w.last, w.s.ks.GateWanted(), c.scope.space())
 	} else if crosses {
 		w.slots = append(w.slots, crossSlotLock)

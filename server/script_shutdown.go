@@ -44,6 +44,22 @@ func (run *shutdownRun) blockedByScript(now bool) bool {
 	}
 }
 
+// awaitScripts lets the long scripts that are running now end. A failover would pause all writes for that time, and
+// might time out. It reports false if the shutdown was aborted.
+func (run *shutdownRun) awaitScripts() bool {
+	s := run.s
+	for now := s.sinceStart(); s.scripting.runsSince(now); {
+		select {
+		case <-time.After(replicaPoll):
+		case <-run.abort:
+			return false
+		case <-s.life.stopping:
+			return true
+		}
+	}
+	return true
+}
+
 // abandonUnit discards the effects of the worker's unit, and returns the error that ends it.
 func (w *worker) abandonUnit() error {
 	w.s.scripting.abandoned.Store(true)

@@ -16,12 +16,6 @@ func (n *testNode) awaitExit() {
 	poll.Until(n.t, func() bool { return ended(n.s.Done()) })
 }
 
-// awaitLockWait waits until a script, or a transaction with scripts, sleeps for a further lock.
-func (n *testNode) awaitLockWait() {
-	n.t.Helper()
-	poll.Until(n.t, func() bool { return n.s.scripting.waits.Len() == 1 })
-}
-
 func TestShutdownNoSaveBeforeScriptIsBusy(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
@@ -76,10 +70,10 @@ func TestWaitingScriptDoesNotSeeAbandonedWrites(t *testing.T) {
 	c.do("WAITAOF", "1", "0", "0")
 	// The AOF's snapshot ends with the global lock, which would hold back the second script.
 	poll.Until(t, n.s.snaps.Idle)
-	c.send("EVAL", "redis.call('DEL', 'a') "+endlessScript, "1", "a")
+	c.send("EVAL", "redis.call('DEL', KEYS[1]) "+endlessScript, "1", "a")
 	n.awaitScriptWrite()
 	n.dial().send("EVAL", "return redis.call('SET', 'a', 'was missing', 'NX', 'EX', 1000)", "1", "b")
-	n.awaitLockWait()
+	n.awaitLongScripts(2)
 	before := n.s.repl.Stream.Offset()
 	n.s.Close()
 	require.Equal(t, before, n.s.repl.Stream.Offset())

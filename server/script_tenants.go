@@ -27,7 +27,6 @@ const errTenantBusy = "BUSY Redis is busy running a script. You can only call SC
 var (
 	errWriteLimit     = fmt.Errorf("ERR Script exceeded the limit of %d MB of writes", maxTenantWrites>>20)
 	errTenantShutdown = errors.New("ERR Script ended, because the server is shutting down")
-	errTenantFailover = errors.New("ERR Script ended, because a failover is waiting for it")
 	errAllSlots       = errors.New("ERR This command is not allowed in a script, or in a transaction with scripts")
 )
 
@@ -129,21 +128,20 @@ func (b *scriptBudget) startsInPool(now int64, gateWanted bool, space slots.Tena
 	return b.tenant.Slow(now, gateWanted) || b.tenant.RunsLong() && !space.Pinned()
 }
 
-// checkTime returns an error if a unit that has run for so many ns has reached its time limit. overtime means that it
-// may go on only because it has written, and only while no failover or shutdown waits for it.
-func (b *scriptBudget) checkTime(ran int64) (overtime bool, err error) {
+// checkTime returns an error if a unit that has run for so many ns has reached its time limit.
+func (b *scriptBudget) checkTime(ran int64) error {
 	used := time.Duration(ran) - b.waited
 	if !b.confined() || used < b.tenant.TimeLimit() {
-		return false, nil
+		return nil
 	}
 	limit := b.tenant.TimeLimit()
 	if b.wrote {
 		limit = b.tenant.WritingTimeLimit()
 	}
 	if used < limit {
-		return true, nil
+		return nil
 	}
-	return false, fmt.Errorf("ERR Script exceeded the script-time-limit of %d ms", limit.Milliseconds())
+	return fmt.Errorf("ERR Script exceeded the script-time-limit of %d ms", limit.Milliseconds())
 }
 
 // Aborted implements script.AbortObserver.

@@ -148,7 +148,7 @@ func (t *shutdown) abort() (refusal string) {
 func (run *shutdownRun) carry() {
 	s := run.s
 	s.log.Notice("User requested shutdown...")
-	// A tenant's script must not keep the node from saving everybody's data.
+	// A tenant's script that has written may run until its own time limit. Others must not delay the shutdown.
 	s.scripting.endTenantsAt.Store(s.sinceStart() + max(s.cfg.Int("shutdown-timeout"), 1)*int64(time.Second))
 	run.err = run.prepare()
 	s.scripting.endTenantsAt.Store(0)
@@ -313,6 +313,10 @@ func (run *shutdownRun) leaveSlots() error {
 	s, f := run.s, run.flags
 	if s.bus == nil {
 		return nil
+	}
+	mayFailOver := f.Failover || !f.Now
+	if mayFailOver && !run.awaitScripts() {
+		return errShutdownAborted
 	}
 	if !f.Now && !run.awaitQueues() {
 		return errShutdownAborted

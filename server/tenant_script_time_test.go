@@ -27,14 +27,16 @@ func TestTenantScriptThatHasWrittenGetsLonger(t *testing.T) {
 		tc.nodes[0].awaitWritingScript()
 		reader.send("EVAL", endlessScript, "0")
 		limited.send("EVAL", writing, "0")
+		s := tc.nodes[0].s
+		tc.nodes[0].awaitLongScripts(3)
+		s.pause.Hold(pausing.ForFailover)
 		require.Contains(t, reader.read(), "script-time-limit of 5000 ms script:")
 		require.Contains(t, limited.read(), "script-time-limit of 5000 ms. Its earlier writes stay.")
 
-		s := tc.nodes[0].s
-		require.True(t, s.scripting.hasLongScript())
-		s.pause.Hold(pausing.ForFailover)
-		require.Contains(t, writer.read(), "a failover is waiting for it. Its earlier writes stay.")
+		require.True(t, s.scripting.hasLongScript(), "the pause of a failover has ended it")
 		s.pause.Release(pausing.ForFailover)
+		tc.admin(0).talk("SCRIPT KILL", "OK")
+		require.Contains(t, writer.read(), "Its earlier writes stay.")
 		writer.talk("GET k", "half")
 		events := func() string { return tc.admin(0).do("CLUSTER", "EVENTS") }
 		poll.Contains(t, "Tenant writer left partial writes with the script "+sha, events, "the event")

@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -150,11 +151,19 @@ func checkScriptNeighbors(tc *tenantCluster) {
 	}
 }
 
+// The shutdown ends scripts after a second, unless they have written.
 func checkShutdownEndsTenantScript(tc *tenantCluster) {
 	n := tc.nodes[0]
 	tc.admin(0).talk("CONFIG SET shutdown-timeout 0", "OK")
-	tc.login(0, "pin2").send("EVAL", "redis.call('set', 'k', 'v') "+endlessScript, "0")
+	tc.add("finisher", "SLOT", "11")
+	tc.add("spinner", "SLOT", "12", "script-time-limit", noTimeLimit)
+	writer, reader := tc.login(0, "finisher"), tc.login(0, "spinner")
+	writer.send("EVAL", luaSpin+"redis.call('set', 'k', 'half') spin(1500) return redis.call('set', 'k', 'whole')", "0")
 	n.awaitWritingScript()
+	reader.send("EVAL", endlessScript, "0")
 	require.NoError(tc.t, n.s.Shutdown(ShutdownFlags{Save: true, Now: true}))
 	require.False(tc.t, n.s.scripting.abandoned.Load(), "nothing could have been saved")
+	saved, err := os.ReadFile(n.s.cfg.Path("dbfilename"))
+	require.NoError(tc.t, err)
+	require.Contains(tc.t, string(saved), "whole")
 }

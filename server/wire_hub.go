@@ -63,7 +63,7 @@ func (h hubWorker) Selves() (selves [2]*subscriber) {
 // sendPostponed sends the messages that have waited for the worker's effects. Every batch calls it, so the check is
 // here, where it is inlined.
 func (w *worker) sendPostponed() {
-	if w.publisher.HasPostponed() {
+	if w.publisher.HasPostponed() && !w.publisher.Holds() {
 		w.s.hub.SendPostponed(&w.publisher)
 	}
 }

@@ -10,5 +10,6 @@
 // closures, whose local variables persist, and their memory account.
 //
 // Package lua is the virtual machine, luacompile compiles, and lualib and
-// luacodec provide the libraries. api.go has the table "redis".
+// luacodec provide the libraries. luaflow finds the commands that code can call.
+// api.go has the table "redis".
 package script

@@ -4,6 +4,7 @@ import (
 	"clusternode/internal/script/lua"
 	"clusternode/internal/script/luacodec"
 	"clusternode/internal/script/luacompile"
+	"clusternode/internal/script/luaflow"
 	"clusternode/resp"
 )
 
@@ -47,6 +48,8 @@ func (e *evalState) init() {
 func (e *evalState) newGlobals(api *lua.Table) *lua.Table {
 	return newGlobals(api, lua.Field{Name: "KEYS", Value: e.keys.Value()}, lua.Field{Name: "ARGV", Value: e.args.Value()})
 }
+
+func (c evalCode) calls() ([]luaflow.Call, bool) { return luaflow.Calls(c.main) }
 
 func (c evalCode) run(name string, h Host, keys, args [][]byte, w *resp.Writer) {
 	v := takeVM(h)

@@ -3,6 +3,7 @@ package script
 import (
 	"bytes"
 	"strings"
+	"sync"
 	"time"
 
 	"clusternode/resp"
@@ -10,6 +11,7 @@ import (
 	"clusternode/internal/script/lua"
 	"clusternode/internal/script/luacodec"
 	"clusternode/internal/script/luacompile"
+	"clusternode/internal/script/luaflow"
 )
 
 // Library is a loaded function library. Callers must not change its fields.
@@ -21,6 +23,8 @@ type Library struct {
 	memory lua.Memory // its roots are the functions
 	json   luacodec.JSONSettings
 	tenant *tenantLibrary // nil unless the library is a tenant's
+
+	calls func() ([]luaflow.Call, bool) // nil for a tenant's, whose functions cannot leave their slot
 }
 
 // VMBytes estimates the memory of the library's code and data when it was last
@@ -42,6 +46,13 @@ func (l *Library) takeVM(h Host, globals *lua.Table) *vm {
 type functionCode struct {
 	library *Library
 	root    int // the index of the callback in the roots of the library's memory
+}
+
+func (c functionCode) calls() ([]luaflow.Call, bool) {
+	if c.library.calls == nil {
+		return nil, false
+	}
+	return c.library.calls()
 }
 
 func (c functionCode) run(name string, h Host, keys, args [][]byte, w *resp.Writer) {
@@ -87,6 +98,9 @@ func loadLibrary(code []byte, h Host, t *tenantLibrary) (*Library, error) {
 	}
 	library := &Library{Name: name, Code: bytes.Clone(code), json: luacodec.DefaultJSONSettings, tenant: t}
 	library.memory.Limit = limit
+	if t == nil {
+		library.calls = sync.OnceValues(func() ([]luaflow.Call, bool) { return luaflow.Calls(main) })
+	}
 	v := library.takeVM(h, globals)
 	v.registrar = &registrar{library: library, names: map[string]bool{}}
 	failure := v.rt.Run(func(L *lua.State) {

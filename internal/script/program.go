@@ -3,6 +3,7 @@ package script
 import (
 	"sync/atomic"
 
+	"clusternode/internal/script/luaflow"
 	"clusternode/resp"
 )
 
@@ -40,8 +41,8 @@ type Program struct {
 	Library     *Library // nil for a script
 
 	// Scheduling hints that the server maintains.
-	LongRuns     atomic.Int64 // consecutive runs that were too long for an event loop
-	CrossesSlots atomic.Bool
+	LongRuns atomic.Int64  // consecutive runs that were too long for an event loop
+	Reach    atomic.Uint32 // a locks.Reach
 
 	code   executable
 	shared atomic.Pointer[Shared]
@@ -50,6 +51,7 @@ type Program struct {
 // executable is what a Program needs from the interpreter.
 type executable interface {
 	run(name string, h Host, keys, args [][]byte, w *resp.Writer)
+	calls() (calls []luaflow.Call, ok bool)
 }
 
 // Run runs the program and appends exactly one reply to w. It copies keys and
@@ -59,6 +61,10 @@ type executable interface {
 func (p *Program) Run(h Host, keys, args [][]byte, w *resp.Writer) {
 	p.code.run(p.Name, h, keys, args, w)
 }
+
+// Calls lists the commands that the program can call. For a function, they are those of its whole library. ok is false
+// if that cannot be told from the code.
+func (p *Program) Calls() (calls []luaflow.Call, ok bool) { return p.code.calls() }
 
 // replyError is an error whose text is a complete error reply.
 type replyError string

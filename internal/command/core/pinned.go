@@ -35,7 +35,7 @@ func (s *Spec) preparePinned() {
 		locked.Traits |= trait.WholeDB
 		locked.Handler = func(c *Ctx) { s.Handler(c) } // the server may wrap it
 		s.slotFlush = &locked
-	case "keys", "scan", "randomkey":
+	case "dbsize", "keys", "scan", "randomkey":
 		locked := *s
 		locked.Lock, locked.Tries = LockKeys, false
 		locked.Handler = func(c *Ctx) {

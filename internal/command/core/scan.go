@@ -175,3 +175,6 @@ func WithKey(c *Ctx, key []byte, f func(*Key)) {
 	f(&k)
 	UnlockSlot(c, k.Slot)
 }
+
+// IsPast is IsExpired for a key's deadline.
+func IsPast(c *Ctx, deadline int64) bool { return deadline < c.Now && !c.seesExpired() }

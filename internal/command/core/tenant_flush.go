@@ -41,7 +41,9 @@ func FlushTenant(c *Ctx, all bool) {
 			continue // most are unused, and each FLUSHDB may take the global lock of a replica
 		}
 		if kept != nil && c.KS.HasKeysIn(db, kept) {
+			end := c.KS.BeginPartialFlush(t) // a KEYS that is under way may have read some of the slots
 			c.flushExcept(db, kept)
+			end()
 		} else {
 			c.Stats.Dirty += int64(c.KS.FlushDB(db, true))
 			c.Propagate(db, []byte("FLUSHDB"))

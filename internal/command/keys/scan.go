@@ -1,7 +1,6 @@
 package keys
 
 import (
-	"math"
 	"strconv"
 	"time"
 
@@ -71,31 +70,56 @@ func scanCost(c *core.Ctx) int64 {
 	return min(int64(o.Count), int64(c.KS.DBSize(c.C.DB))) * 200
 }
 
-// keys visits the whole database, or the one slot that the pattern can match.
+// keys lists the whole database, or the one slot that the pattern can match.
 func keys(c *core.Ctx) {
 	pattern := c.Args[1]
-	all := string(pattern) == "*"
-	list := core.NewBulkList(c.W)
-	budget := newScanBudget(c, pattern)
-	yields, seen := c.C.Has(core.ClientTenant) && keysCost(c) > int64(time.Millisecond), 0
-	var yieldAt time.Time
-	visit := func(_ slots.Slot, e keyspace.Entry) {
-		if seen++; yields && seen%keysPerYield == 0 { // an event loop may wait for this CPU
-			if start := time.Now(); start.After(yieldAt) {
-				osproc.Yield()
-				yieldAt = start.Add(time.Since(start) * 5 / 4) // on a saturated machine, it keeps a fifth of the time
-			}
-		}
-		if key := e.Key(); budget.spend(c, key) && (all || glob.Match(pattern, key)) && !core.IsExpired(c, e) {
-			list.Add(key)
+	m := &keyMatcher{
+		c: c, pattern: pattern, all: string(pattern) == "*", start: len(c.W.Buf),
+		list: core.NewBulkList(c.W), budget: newScanBudget(c, pattern),
+		yields: c.C.Has(core.ClientTenant) && keysCost(c) > int64(time.Millisecond),
+	}
+	var complete bool
+	if s, ok := core.SlotOfPattern(c, pattern); ok {
+		complete = c.KS.ListSlot(c.Locker, c.C.DB, s, m)
+	} else {
+		complete = c.KS.List(c.Locker, c.C.DB, m)
+	}
+	if !complete {
+		c.GiveUp()
+		return
+	}
+	m.list.Close(nil)
+}
+
+// keyMatcher writes the reply of KEYS. It implements keyspace.Lister.
+type keyMatcher struct {
+	c       *core.Ctx
+	pattern []byte
+	all     bool
+	start   int // of the reply in the buffer
+	list    core.BulkList
+	budget  scanBudget
+
+	yields  bool // an event loop may wait for this CPU
+	seen    int
+	yieldAt time.Time
+}
+
+func (m *keyMatcher) Key(key []byte, deadline int64) {
+	if m.seen++; m.yields && m.seen%keysPerYield == 0 {
+		if start := time.Now(); start.After(m.yieldAt) {
+			osproc.Yield()
+			m.yieldAt = start.Add(time.Since(start) * 5 / 4) // on a saturated machine, it keeps a fifth of the time
 		}
 	}
-	if s, ok := core.SlotOfPattern(c, pattern); !ok {
-		scanSome(c, 0, math.MaxInt, visit)
-	} else if c.KS.CountShownIn(c.C.DB, s) > 0 { // a slot that is being imported is hidden
-		scanSlot(c, s, func(e keyspace.Entry) { visit(s, e) })
+	if m.budget.spend(m.c, key) && (m.all || glob.Match(m.pattern, key)) && !core.IsPast(m.c, deadline) {
+		m.list.Add(key)
 	}
-	list.Close(nil)
+}
+
+func (m *keyMatcher) Reset() {
+	m.c.W.Buf = m.c.W.Buf[:m.start]
+	m.list = core.NewBulkList(m.c.W)
 }
 
 // keysPerYield keys take about ten microseconds.

@@ -13,8 +13,8 @@ import (
 var Specs = []*core.Spec{
 	{Name: "dbsize", Arity: 1, Flags: core.ReadOnly | core.Fast,
 		Traits: trait.Scoped | trait.EveryShard | trait.WholeDB, Cats: core.CatKeyspace,
-		Tips:    []string{"request_policy:all_shards", "response_policy:agg_sum"},
-		Handler: func(c *core.Ctx) { c.W.Int(int64(c.KS.VisibleKeys(c.C.DB))) }},
+		Tips: []string{"request_policy:all_shards", "response_policy:agg_sum"}, Lock: core.LockScan, Tries: true,
+		Handler: dbSize},
 	{Name: "flushdb", Arity: -1, Flags: core.Write, Traits: trait.Scoped | trait.EveryShard | trait.WholeDB,
 		Cats: core.CatKeyspace | core.CatDangerous, Tips: core.TipsAllShards, Lock: core.LockGate,
 		Handler: func(c *core.Ctx) { flush(c, false) }},
@@ -33,6 +33,14 @@ var Specs = []*core.Spec{
 		Flags:  core.Admin | core.NoScript | core.Loading | core.Stale | core.NoMulti | core.AllowBusy,
 		Traits: trait.NoTenants, Blocks: true},
 	memorySpec,
+}
+
+func dbSize(c *core.Ctx) {
+	if n, ok := c.KS.Count(c.Locker, c.C.DB); ok {
+		c.W.Int(int64(n))
+	} else {
+		c.GiveUp()
+	}
 }
 
 // flush removes the keys of the client's database, or of all of them.

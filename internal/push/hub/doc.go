@@ -19,6 +19,7 @@
 //   - A message for the client whose command published it follows that command's reply, and skips the queue.
 //   - A message that may reveal a write waits in its [Publisher] until that write is in the replication stream. So
 //     does everything that the worker publishes after it.
+//   - All messages of a script wait there until it ends, including those for other nodes.
 //   - The server calls [Subscriber.DeliverQueued] before a command changes subscriptions. A client therefore gets no
 //     message from before it subscribed, and loses none from before it unsubscribed. A pooled worker cannot do that
 //     for the client of an event loop.

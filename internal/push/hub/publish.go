@@ -20,33 +20,105 @@ func (h *Hub[C, O]) excludes(e exclusion[C, O], s *Subscriber[C, O]) bool {
 	return s == e.selves[0] || s == e.selves[1] || e.proxied && h.host.Proxied(s.conn)
 }
 
+// publication says where a message of PUBLISH or SPUBLISH goes.
+type publication struct {
+	tenant  slots.Tenant
+	sharded bool
+	slot    slots.Slot   // of a shard channel
+	bus     *gossip.Node // nil if no other node gets the message
+}
+
 // Publish executes PUBLISH or SPUBLISH in a tenant's namespace, and returns the number of receivers on this node, and
-// whether the message has gone to other nodes. bus is nil without cluster support.
+// whether the message goes to other nodes. bus is nil without cluster support.
 func (h *Hub[C, O]) Publish(p *Publisher[C, O], x *core.Ctx, tenant slots.Tenant, bus *gossip.Node) (receivers int, sent bool) {
-	channel, text, sharded := x.Args[1], x.Args[2], x.Spec.Name == "spublish"
-	var except exclusion[C, O]
-	switch {
-	case !h.Replays.Recording():
-	case sharded:
-		except.logged = h.Replays.Record(tenant, x.Keys[0].Slot, pubsub.Shard, channel, text)
-	case tenant.Pinned():
-		except.logged = h.Replays.Record(tenant, tenant.Slot(), pubsub.Channel, channel, text)
+	channel, text := x.Args[1], x.Args[2]
+	m := publication{tenant: tenant, sharded: x.Spec.Name == "spublish"}
+	if m.sharded {
+		m.slot = x.Keys[0].Slot
 	}
-	overBus := bus != nil && !tenant.Pinned()
-	var progress proxy.Publish
-	if overBus {
-		progress = h.publishes.Begin()
+	if !tenant.Pinned() {
+		m.bus = bus
 	}
-	receivers = h.publish(p, tenant, sharded, channel, text, except)
-	sent = overBus && bus.PublishFor(tenant, sharded, channel, text)
-	if sent {
-		p.unflushed = bus
+	if p.holds {
+		return h.hold(p, m, channel, text), m.bus != nil && m.bus.Wanted(m.sharded)
 	}
-	if tenant == 0 { // a tenant's long script must not delay the subscribers of others
+	except, progress := h.begin(m, channel, text)
+	receivers = h.publish(p, tenant, m.sharded, channel, text, except)
+	sent = p.sendToBus(m, channel, text)
+	if tenant == 0 { // a tenant's long transaction must not delay the subscribers of others
 		p.extend(&progress)
 	}
 	progress.End()
 	return receivers, sent
+}
+
+// begin tells the subscriptions that are moving between nodes about a message.
+func (h *Hub[C, O]) begin(m publication, channel, text []byte) (except exclusion[C, O], progress proxy.Publish) {
+	switch {
+	case !h.Replays.Recording():
+	case m.sharded:
+		except.logged = h.Replays.Record(m.tenant, m.slot, pubsub.Shard, channel, text)
+	case m.tenant.Pinned():
+		except.logged = h.Replays.Record(m.tenant, m.tenant.Slot(), pubsub.Channel, channel, text)
+	}
+	if m.bus != nil {
+		progress = h.publishes.Begin()
+	}
+	return except, progress
+}
+
+func (p *Publisher[C, O]) sendToBus(m publication, channel, text []byte) (sent bool) {
+	sent = m.bus != nil && m.bus.PublishFor(m.tenant, m.sharded, channel, text)
+	if sent {
+		p.unflushed = m.bus
+	}
+	return sent
+}
+
+// hold gives a message only to the worker's own clients, and leaves the rest to publishHeld. The other recipients are
+// found then, so that a subscription that moves to this node meanwhile misses nothing.
+func (h *Hub[C, O]) hold(p *Publisher[C, O], m publication, channel, text []byte) (receivers int) {
+	var few [8]*pubsub.Crowd[*Subscriber[C, O], *Queue[C, O]]
+	crowds, receivers := h.crowds(m.tenant, m.sharded, channel, few[:0])
+	for _, to := range crowds {
+		h.pushToSelves(p, to, channel, text)
+	}
+	if m.sharded && receivers > 0 {
+		h.chargeSlot(channel, text, receivers)
+	}
+	size := len(channel) + len(text)
+	p.postponed = append(p.postponed, postponedMessage[C, O]{publication: m, channelLen: len(channel), size: size})
+	p.buf = append(append(p.buf, channel...), text...)
+	p.published += size
+	return receivers
+}
+
+// publishHeld sends a message that hold has kept.
+func (h *Hub[C, O]) publishHeld(p *Publisher[C, O], m publication, channel, text []byte) {
+	except, progress := h.begin(m, channel, text)
+	for i, self := range p.Worker.Selves() {
+		if self != nil && self.Joined() {
+			except.selves[i] = self
+		}
+	}
+	var few [8]*pubsub.Crowd[*Subscriber[C, O], *Queue[C, O]]
+	crowds, _ := h.crowds(m.tenant, m.sharded, channel, few[:0])
+	for _, to := range crowds {
+		if q := to.Outlet; q.put(to, channel, text, except) {
+			p.Worker.Post(q.owner, q.pushes)
+		}
+	}
+	p.sendToBus(m, channel, text)
+	progress.End()
+}
+
+// crowds appends the crowds of a channel to list, and counts their subscribers.
+func (h *Hub[C, O]) crowds(tenant slots.Tenant, sharded bool, channel []byte,
+	list []*pubsub.Crowd[*Subscriber[C, O], *Queue[C, O]]) ([]*pubsub.Crowd[*Subscriber[C, O], *Queue[C, O]], int) {
+	if sharded {
+		return h.Of(tenant).ShardReceivers(channel, list)
+	}
+	return h.Of(tenant).Receivers(channel, list)
 }
 
 // Announce publishes a message of the node itself, such as a Sentinel event, to its own subscribers.
@@ -58,12 +130,7 @@ func (h *Hub[C, O]) Announce(channel, text []byte) {
 func (h *Hub[C, O]) publish(p *Publisher[C, O], tenant slots.Tenant, sharded bool, channel, text []byte,
 	except exclusion[C, O]) (receivers int) {
 	var few [8]*pubsub.Crowd[*Subscriber[C, O], *Queue[C, O]]
-	var crowds []*pubsub.Crowd[*Subscriber[C, O], *Queue[C, O]]
-	if sharded {
-		crowds, receivers = h.Of(tenant).ShardReceivers(channel, few[:0])
-	} else {
-		crowds, receivers = h.Of(tenant).Receivers(channel, few[:0])
-	}
+	crowds, receivers := h.crowds(tenant, sharded, channel, few[:0])
 	if receivers == 0 {
 		return 0
 	}

@@ -14,18 +14,24 @@ import (
 // reveals a write, such as a keyspace notification, must not reach another connection's owner before that write is in
 // the stream. The publisher postpones such messages until the worker has appended its effects, which it does before
 // it unlocks their slots.
+//
+// A script locks slots on demand, so a subscriber could also read a key that the script has yet to write. Between Hold
+// and Release, the publisher therefore postpones all messages, including those for other nodes.
 type Publisher[C, O comparable] struct {
 	Worker Worker[C, O] // constant
 
 	postponed []postponedMessage[C, O] // in order
 	buf       []byte                   // their channels and texts
 	publish   proxy.Publish            // the first PUBLISH among them that other nodes have got already
+	published int                      // the bytes of buf that belong to publications
+	holds     bool
 
 	unflushed *gossip.Node // the bus, if the worker has published on it since FlushBus
 }
 
 // postponedMessage is a pub/sub message, or other pushes that must not overtake one.
 type postponedMessage[C, O comparable] struct {
+	publication      publication // used if to and pushes are nil
 	to               *pubsub.Crowd[*Subscriber[C, O], *Queue[C, O]]
 	except           exclusion[C, O]
 	channelLen, size int // in Publisher.buf
@@ -36,6 +42,34 @@ type postponedMessage[C, O comparable] struct {
 
 // HasPostponed reports whether [Hub.SendPostponed] has anything to send.
 func (p *Publisher[C, O]) HasPostponed() bool { return len(p.postponed) > 0 }
+
+// Hold makes the publisher keep all messages, however much memory they take, until Release.
+func (p *Publisher[C, O]) Hold() { p.holds = true }
+
+// Release ends Hold. The caller then calls [Hub.SendPostponed].
+func (p *Publisher[C, O]) Release() { p.holds = false }
+
+// Holds reports whether Hold is in effect.
+func (p *Publisher[C, O]) Holds() bool { return p.holds }
+
+// HeldBytes estimates the memory of all postponed messages, and of those that were published during Hold.
+func (p *Publisher[C, O]) HeldBytes() (all, published int) {
+	const bytesPerMessage = 128
+	return len(p.buf) + len(p.postponed)*bytesPerMessage, p.published
+}
+
+// Discard forgets the postponed messages.
+func (p *Publisher[C, O]) Discard() {
+	p.publish.End()
+	clear(p.postponed)
+	p.postponed = p.postponed[:0]
+	p.buf = p.buf[:0]
+	p.published = 0
+	if cap(p.postponed) > keptEntries || cap(p.buf) > keptBytes {
+		p.postponed = nil
+		p.buf = nil
+	}
+}
 
 // FlushBus makes the cluster bus send what the worker has published. An event loop calls it once per round.
 func (p *Publisher[C, O]) FlushBus() {
@@ -55,7 +89,7 @@ func (p *Publisher[C, O]) extend(publish *proxy.Publish) {
 
 // postpones reports whether a message has to wait for the worker's effects. p may be nil.
 func (p *Publisher[C, O]) postpones() bool {
-	return p != nil && (p.HasPostponed() || p.Worker.HasPendingWrites())
+	return p != nil && (p.holds || p.HasPostponed() || p.Worker.HasPendingWrites())
 }
 
 // postpone keeps a message for SendPostponed. Beyond MaxBacklog, memory matters more than the order.
@@ -64,7 +98,7 @@ func (h *Hub[C, O]) postpone(p *Publisher[C, O], to *pubsub.Crowd[*Subscriber[C,
 	m := postponedMessage[C, O]{to: to, except: except, channelLen: len(channel), size: len(channel) + len(text)}
 	p.postponed = append(p.postponed, m)
 	p.buf = append(append(p.buf, channel...), text...)
-	if len(p.buf) > MaxBacklog {
+	if len(p.buf) > MaxBacklog && !p.holds {
 		h.SendPostponed(p)
 	}
 }
@@ -80,19 +114,15 @@ func (h *Hub[C, O]) SendPostponed(p *Publisher[C, O]) {
 			h.postBehindQueue(p, m.owner, m.pushes)
 			continue
 		}
-		if q := m.to.Outlet; q.put(m.to, rest[:m.channelLen], rest[m.channelLen:m.size], m.except) {
+		channel, text := rest[:m.channelLen], rest[m.channelLen:m.size]
+		if m.to == nil {
+			h.publishHeld(p, m.publication, channel, text)
+		} else if q := m.to.Outlet; q.put(m.to, channel, text, m.except) {
 			p.Worker.Post(q.owner, q.pushes)
 		}
 		rest = rest[m.size:]
 	}
-	p.publish.End()
-	clear(p.postponed)
-	p.postponed = p.postponed[:0]
-	p.buf = p.buf[:0]
-	if cap(p.postponed) > keptEntries || cap(p.buf) > keptBytes {
-		p.postponed = nil
-		p.buf = nil
-	}
+	p.Discard()
 	h.applyBackpressure(p)
 }
 

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"clusternode/internal/script"
-	"clusternode/internal/script/locks"
 	"clusternode/keyspace"
 	"clusternode/slots"
 )
@@ -14,7 +13,7 @@ import (
 const (
 	libraryLocks    = 255
 	tenantLocks     = keyspace.ExtraLocks - 1 - libraryLocks
-	firstTenantLock = locks.CrossSlot + 1 + libraryLocks
+	firstTenantLock = keyspace.CrossSlot + 1 + libraryLocks
 )
 
 // FunctionLock returns the lock for the functions of a library. owner is nil unless the library is a tenant's.
@@ -22,7 +21,7 @@ func FunctionLock(owner *Tenant, l *script.Library) slots.Slot {
 	if owner != nil {
 		return owner.functions.lock
 	}
-	return locks.CrossSlot + 1 + slots.Of([]byte(l.Name))%libraryLocks
+	return keyspace.CrossSlot + 1 + slots.Of([]byte(l.Name))%libraryLocks
 }
 
 // functionLocks counts the tenants that use each lock.
