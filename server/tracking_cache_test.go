@@ -219,3 +219,17 @@ func (n *testNode) comeToRest(t *testing.T, clients []*cachingClient) {
 		<-k.ended
 	}
 }
+
+func TestTrackingOfOpenBucket(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, false)
+	writer, reader := n.dial(), n.dial()
+	writer.talk("TS.CREATE raw;TS.CREATE sum;TS.CREATERULE raw sum AGGREGATION sum 1000", "OK", "OK", "OK")
+	reader.do("HELLO", "3")
+	reader.do("CLIENT", "TRACKING", "ON")
+	for _, write := range []string{"TS.ADD raw 1 1", "TS.DEL raw 0 1"} {
+		reader.do("TS.GET", "sum", "LATEST")
+		writer.talk(write, ":1")
+		require.Equal(t, `>[$"invalidate" *[$"sum"]]`, reader.read(), write)
+	}
+}

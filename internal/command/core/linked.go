@@ -65,6 +65,17 @@ func (c *Ctx) Linked(k *Key, name []byte) (Key, bool) {
 	return c.KeyIn(k.DB, name), true
 }
 
+// InvalidateLinked tells tracking clients that a reply about a key that k links to may have changed, although that key
+// has not.
+func (c *Ctx) InvalidateLinked(k *Key, name []byte) {
+	if Attention(c.Env.Attention.Load())&AttendTracking == 0 {
+		return
+	}
+	if other, ok := c.Linked(k, name); ok {
+		c.Env.Events.Changed(c, &other)
+	}
+}
+
 // PeekLinked returns the value of a key that k links to, if it exists and has type t. It has no side effects.
 func (c *Ctx) PeekLinked(k *Key, name []byte, t *datatype.Type) (v datatype.Value, ok bool) {
 	other, ok := c.Linked(k, name)

@@ -111,6 +111,7 @@ func compactSample(c *core.Ctx, k *core.Key, source series.Series, s series.Samp
 	last, _ := source.Last()
 	for i := range source.RuleCount() {
 		dest, r := source.Rule(i)
+		c.InvalidateLinked(k, dest) // LATEST reads the open bucket
 		start, end := aggregator.Bucket(s.Time, r.Duration, r.Align)
 		switch {
 		case late && start == bucketStart(r, last.Time):

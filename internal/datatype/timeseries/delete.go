@@ -36,6 +36,8 @@ func deleteSamples(c *core.Ctx) error {
 	}
 	var u *updates
 	for i := 0; i < e.RuleCount() && from <= to; i++ {
+		dest, _ := e.Rule(i)
+		c.InvalidateLinked(k, dest) // LATEST reads the open bucket
 		u = u.withDeletion(e.Series, i, from, to, last.Time)
 	}
 	err = u.apply(c, k)
