@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"clusternode/internal/sys/filemode"
 	"clusternode/internal/vfs"
 )
 
@@ -35,7 +36,7 @@ func (a *AOF) lockDir(dir, name string) (err error) {
 	if slices.ContainsFunc(a.locks, func(l aofLock) bool { return l.covers(dir) }) {
 		return nil
 	}
-	if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, os.ErrExist) {
+	if err := os.Mkdir(dir, filemode.Dir); err != nil && !errors.Is(err, os.ErrExist) {
 		return err
 	}
 	var l aofLock
@@ -59,7 +60,7 @@ func (a *AOF) lockDir(dir, name string) (err error) {
 }
 
 func openLocked(path string, flag, how int) (*os.File, error) {
-	f, err := os.OpenFile(path, flag, 0o644)
+	f, err := os.OpenFile(path, flag, filemode.File)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"clusternode/internal/sys/filemode"
 	"clusternode/internal/vfs"
 )
 
@@ -33,7 +34,7 @@ func (f *importFiles) exist() bool {
 func (f *importFiles) list() string { return filepath.Join(f.dir, supersedesName) }
 
 func (f *importFiles) create() error {
-	if err := os.Mkdir(f.dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := os.Mkdir(f.dir, filemode.Dir); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return f.fs.SyncDir(filepath.Dir(f.dir))

@@ -17,6 +17,7 @@ import (
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/commit"
 	"clusternode/internal/observe/activity"
+	"clusternode/internal/sys/filemode"
 	"clusternode/internal/vfs"
 )
 
@@ -117,7 +118,7 @@ func (p *proofFile) verify(end aof.Place, edited bool) (commit.Proof, error) {
 func (p *proofFile) write(members commit.Proof, offset int64) error {
 	return activity.FileErr(func() (err error) {
 		if p.f == nil {
-			if p.f, err = os.OpenFile(p.path, os.O_CREATE|os.O_WRONLY, 0o644); err != nil {
+			if p.f, err = os.OpenFile(p.path, os.O_CREATE|os.O_WRONLY, filemode.File); err != nil {
 				return err
 			}
 		}

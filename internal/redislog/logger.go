@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/sys/filemode"
 	"clusternode/internal/vfs"
 )
 
@@ -185,7 +186,7 @@ func (l *Logger) write(b []byte) error {
 }
 
 func (l *Logger) openFile() (*os.File, error) {
-	return os.OpenFile(l.file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+	return os.OpenFile(l.file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, filemode.File)
 }
 
 // DiskWait returns how long the running write to the log file has taken, or 0 if there is none.

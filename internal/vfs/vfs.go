@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"clusternode/internal/observe/activity"
+	"clusternode/internal/sys/filemode"
 )
 
 // FS is what files are made and replaced with. Errors are those of package os:
@@ -62,7 +63,7 @@ func marked[T any](f func() (T, error)) (v T, err error) {
 
 // open keeps a nil *os.File out of the interface.
 func open(name string, flag int) (File, error) {
-	f, err := marked(func() (*os.File, error) { return os.OpenFile(name, flag, 0o644) })
+	f, err := marked(func() (*os.File, error) { return os.OpenFile(name, flag, filemode.File) })
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +84,7 @@ func (osFS) Remove(name string) error {
 	return activity.FileErr(func() error { return os.Remove(name) })
 }
 func (osFS) Mkdir(name string) error {
-	return activity.FileErr(func() error { return os.Mkdir(name, 0o755) })
+	return activity.FileErr(func() error { return os.Mkdir(name, filemode.Dir) })
 }
 
 func (osFS) List(name string) ([]string, error) {

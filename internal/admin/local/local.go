@@ -24,6 +24,7 @@ import (
 	"clusternode/internal/redislog"
 	"clusternode/internal/sys/chans"
 	"clusternode/internal/sys/cpus"
+	"clusternode/internal/sys/filemode"
 	"clusternode/server"
 )
 
@@ -303,7 +304,7 @@ func (c *localCluster) start(signals <-chan os.Signal, stderr io.Writer) error {
 
 func (c *localCluster) startNode(port int, stderr io.Writer) (*server.Server, error) {
 	dir := filepath.Join(c.dir, strconv.Itoa(port))
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := os.MkdirAll(dir, filemode.Dir); err != nil {
 		return nil, err
 	}
 	// openDashboard chooses one node when the cluster is ready.

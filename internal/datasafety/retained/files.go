@@ -11,6 +11,7 @@ import (
 	"clusternode/aof"
 	"clusternode/internal/datasafety/damage/aside"
 	"clusternode/internal/observe/activity"
+	"clusternode/internal/sys/filemode"
 	"clusternode/internal/vfs"
 	"clusternode/rdb"
 )
@@ -78,7 +79,7 @@ func (f files) path(name string) string { return filepath.Join(f.dir, name) }
 
 // linkInto links the files into dir, and returns their size.
 func (f files) linkInto(dir string) (bytes int64, err error) {
-	if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, f.names[0])), 0o755); err != nil {
+	if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, f.names[0])), filemode.Dir); err != nil {
 		return 0, err
 	}
 	for _, name := range f.names {

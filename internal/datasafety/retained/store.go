@@ -14,6 +14,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/datasafety/lineage"
 	"clusternode/internal/redislog"
+	"clusternode/internal/sys/filemode"
 	"clusternode/internal/vfs"
 )
 
@@ -201,7 +202,7 @@ func (s *Store) add(d Data, fill func(dir string) (bytes int64, err error)) (_ s
 	first := s.dir()
 	dir := first + stagingSuffix
 	defer os.RemoveAll(dir) // after a failure
-	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o755)); err != nil {
+	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, filemode.Dir)); err != nil {
 		return "", err
 	}
 	set := &Set{Reason: d.Reason, Rank: d.Rank, Kept: s.clustered && !d.Temporary, Temporary: d.Temporary}
