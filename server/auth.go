@@ -33,6 +33,9 @@ func (s *Server) UserUnconfirmed(user []byte) bool { return s.access.Users.Uncon
 // Login implements core.AccessControl.
 func (s *Server) Login(x *core.Ctx, user, password []byte) bool {
 	c, account := connOf(x), s.access.Users.Authenticate(string(user), password)
+	if c.noteNodePassword(user, password) && account == nil { // a sentinel does not have its nodes' auth-user
+		account = s.access.Users.Default()
+	}
 	if account == nil {
 		s.logDenial(c, acl.Event{Reason: acl.DeniedAuth, Context: aclContext(&c.Client), Object: string(x.Args[0]), User: string(user)}, nil)
 		return false

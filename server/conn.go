@@ -44,6 +44,7 @@ type conn struct {
 	proxy proxyRole
 
 	queries          queryReplies
+	sentPasswords    *[]string   // those of a sentinel's nodes, see noteNodePassword
 	certificateWaits bool        // see applyCertificate
 	changesUsers     atomic.Bool // its command waits for a change of the shared users, and gets the reply in any case
 

@@ -46,6 +46,8 @@ func (c *conn) setScope(account *acl.Account) {
 		s.clientKind = &proxyClient
 	case c.Has(core.ClientPrimary):
 		s.clientKind = &applierClient
+	case c.s.cfg.Sentinel():
+		s.clientKind = &sentinelClient
 	default:
 		s.clientKind = &directClient
 	}
@@ -85,11 +87,12 @@ type clientKind struct {
 	intercept func(w *worker, c *conn, spec *core.Spec, b *blocking, refusal string) (reworded string, answered bool)
 }
 
-var directClient, applierClient, proxyClient, tenantClient clientKind
+var directClient, applierClient, proxyClient, tenantClient, sentinelClient clientKind
 
 // The functions of a kind refer back to setScope, so Go does not allow them in the declaration.
 func init() {
 	applierClient = clientKind{replays: true}
+	sentinelClient = clientKind{refusal: sentinelRefusal}
 	proxyClient = clientKind{
 		standalone: true, forwarded: true,
 		refusal: proxyRefusal, placeScripting: placeProxiedScripts, placePublish: placeProxiedPublish,

@@ -79,13 +79,13 @@ func (s *Server) startSentinel() {
 
 // sentinelTable builds the command table of a sentinel from the handlers of a node.
 func (s *Server) sentinelTable(handlers map[string]core.Handler) *core.Table {
-	handlers["sentinel"] = func(x *core.Ctx) { s.sentinel.Command(x.W, x.Args) }
+	handlers["sentinel"] = s.sentinelCommand
 	handlers["publish"] = func(x *core.Ctx) {
 		if string(x.Args[1]) != "__sentinel__:hello" {
 			x.W.Error("ERR Only HELLO messages are accepted by Sentinel instances.")
 			return
 		}
-		s.sentinel.Hello(string(x.Args[2]))
+		s.sentinel.Hello(sentinelCaller(x), string(x.Args[2]))
 		x.W.Int(1)
 	}
 	handlers["role"] = func(x *core.Ctx) {
@@ -97,5 +97,7 @@ func (s *Server) sentinelTable(handlers map[string]core.Handler) *core.Table {
 			x.W.BulkString(p.Name)
 		}
 	}
-	return families.NewSentinelTable(handlers)
+	t := families.NewSentinelTable(handlers)
+	acceptNodePasswords(t.Lookup([]byte("auth")))
+	return t
 }

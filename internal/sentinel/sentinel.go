@@ -44,7 +44,9 @@ type Options struct {
 
 // Types of the state machine that callers see.
 type (
+	Caller         = monitor.Caller
 	DirectiveError = monitor.DirectiveError
+	NodeLogin      = monitor.NodeLogin
 	Status         = monitor.Status
 	PrimaryStatus  = monitor.PrimaryStatus
 )
@@ -59,6 +61,7 @@ type Sentinel struct {
 	inputs  chan func()
 	lookups chan struct{} // bounds concurrent DNS lookups
 	lines   atomic.Pointer[[]string]
+	logins  atomic.Pointer[[]NodeLogin]
 	status  atomic.Pointer[Status] // the last one that the loop produced
 
 	// Owned by the loop.
@@ -121,6 +124,9 @@ func (s *Sentinel) Close() {
 // Directives returns the `sentinel` lines of the configuration file. It never blocks.
 func (s *Sentinel) Directives() []string { return *s.lines.Load() }
 
+// NodeLogins returns how the sentinel logs in to the nodes that have a password. It never blocks.
+func (s *Sentinel) NodeLogins() []NodeLogin { return *s.logins.Load() }
+
 func (s *Sentinel) snapshotDirectives() {
 	var lines []string
 	for _, words := range s.machine.Directives() {
@@ -134,10 +140,11 @@ func (s *Sentinel) snapshotDirectives() {
 		lines = append(lines, line)
 	}
 	s.lines.Store(&lines)
+	s.logins.Store(new(s.machine.NodeLogins()))
 }
 
 // Command executes a SENTINEL command with at least one argument. It may wait for DNS and for the disk.
-func (s *Sentinel) Command(w *resp.Writer, args [][]byte) {
+func (s *Sentinel) Command(w *resp.Writer, from Caller, args [][]byte) {
 	words := make([]string, len(args)-1)
 	for i, arg := range args[1:] {
 		words[i] = string(arg)
@@ -150,7 +157,7 @@ func (s *Sentinel) Command(w *resp.Writer, args [][]byte) {
 	proto := w.Proto
 	done := make(chan []byte, 1)
 	s.post(func() {
-		answer := s.machine.Command(proto, words)
+		answer := s.machine.Command(from, proto, words)
 		s.replies = append(s.replies, func() {
 			if s.saveErr != nil && answer.IfUnsaved != nil {
 				answer.Reply = answer.IfUnsaved
@@ -172,9 +179,9 @@ func (s *Sentinel) Command(w *resp.Writer, args [][]byte) {
 
 // Hello passes on a hello message that a client published. It drops the message if the loop is behind,
 // because the sender repeats it.
-func (s *Sentinel) Hello(payload string) {
+func (s *Sentinel) Hello(from Caller, payload string) {
 	select {
-	case s.inputs <- func() { s.machine.Hello(payload) }:
+	case s.inputs <- func() { s.machine.HelloFrom(from, payload) }:
 	default:
 	}
 }

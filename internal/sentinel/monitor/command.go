@@ -17,6 +17,7 @@ type Answer struct {
 // call is a SENTINEL command in progress.
 type call struct {
 	resp.Writer
+	from      Caller
 	args      []string // after the subcommand
 	group     *group   // named by the first argument, for subcommands that take a name
 	ifUnsaved resp.Writer
@@ -60,8 +61,8 @@ var aliases = map[string]string{
 
 // Command executes the words after SENTINEL, of which there is at least one, for a client with the given RESP version.
 // For SENTINEL MONITOR with a host name, the driver first calls Resolved if ResolvesHostnames.
-func (m *Machine) Command(proto int, args []string) Answer {
-	c := &call{Writer: resp.Writer{Proto: proto}, args: args[1:], ifUnsaved: resp.Writer{Proto: proto}}
+func (m *Machine) Command(from Caller, proto int, args []string) Answer {
+	c := &call{Writer: resp.Writer{Proto: proto}, from: from, args: args[1:], ifUnsaved: resp.Writer{Proto: proto}}
 	name := strings.ToLower(args[0])
 	sub, ok := subcommands[name]
 	if !ok {
@@ -112,7 +113,7 @@ func (m *Machine) isPrimaryDown(c *call) {
 		if g.primary.sdown() && !m.inTilt() {
 			down = 1
 		}
-		if candidate != "*" {
+		if candidate != "*" && m.considersVote(c.from, g, candidate, uint64(epoch)) {
 			m.castVote(g, candidate, uint64(epoch))
 			if answer.epoch = g.vote.epoch; g.vote.leader != "" {
 				answer.leader = g.vote.leader

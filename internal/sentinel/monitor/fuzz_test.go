@@ -61,7 +61,7 @@ func FuzzHello(f *testing.F) {
 		_, p := fuzzWorld(t)
 		p.m.Hello(payload)
 		drain(p.m)
-		p.m.Command(2, []string{"failover", "g0"})
+		p.m.Command(Caller{}, 2, []string{"failover", "g0"})
 		drain(p.m)
 		requireReloads(t, p.m)
 	})
@@ -80,7 +80,7 @@ func FuzzInfo(f *testing.F) {
 			}
 		}
 		drain(p.m)
-		decode(t, p.m.Command(3, []string{"replicas", "g0"}).Reply)
+		decode(t, p.m.Command(Caller{}, 3, []string{"replicas", "g0"}).Reply)
 		requireReloads(t, p.m)
 	})
 }
@@ -97,7 +97,7 @@ func FuzzCommand(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		_, p := fuzzWorld(t)
 		for line := range strings.SplitSeq(text, "\n") {
-			decode(t, p.m.Command(3, strings.Split(line, " ")).Reply)
+			decode(t, p.m.Command(Caller{}, 3, strings.Split(line, " ")).Reply)
 			drain(p.m)
 		}
 		requireReloads(t, p.m)

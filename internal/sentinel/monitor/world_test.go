@@ -469,7 +469,7 @@ func (p *process) execute(c *wire, args []string) {
 // command runs a SENTINEL command.
 func (p *process) command(args ...string) resp.Value {
 	var answer Answer
-	if saved := p.input(func(m *Machine) { answer = m.Command(2, args) }); !saved && answer.IfUnsaved != nil {
+	if saved := p.input(func(m *Machine) { answer = m.Command(Caller{}, 2, args) }); !saved && answer.IfUnsaved != nil {
 		answer.Reply = answer.IfUnsaved
 	}
 	return decode(p.w.t, answer.Reply)

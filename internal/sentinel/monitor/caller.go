@@ -1,0 +1,58 @@
+package monitor
+
+import (
+	"crypto/subtle"
+	"net/netip"
+	"slices"
+)
+
+// Caller is the client that has sent a command or a hello message. The zero value may do anything.
+type Caller struct {
+	// Anonymous means that the nodes need a password, and that the client has sent none. The other sentinels are such
+	// clients if the sentinels have no password of their own.
+	Anonymous bool
+	IP        netip.Addr
+}
+
+// NodeLogin is the auth-user and the auth-pass of a primary.
+type NodeLogin struct{ Primary, User, Password string }
+
+// Accepts reports whether a client has sent this password, as the default user or as auth-user.
+func (l NodeLogin) Accepts(user string, password []byte) bool {
+	return (user == "default" || user == l.User) && subtle.ConstantTimeCompare([]byte(l.Password), password) == 1
+}
+
+// NodeLogins lists the primaries that have an auth-pass.
+func (m *Machine) NodeLogins() (logins []NodeLogin) {
+	for _, g := range m.groups {
+		if g.password != "" {
+			logins = append(logins, NodeLogin{g.name, g.user, g.password})
+		}
+	}
+	return logins
+}
+
+// believes reports whether the caller counts as a sentinel of the group. An anonymous one must have the address of one
+// that has announced itself on the nodes, which needs their password.
+func (m *Machine) believes(from Caller, g *group) bool {
+	hasItsIP := func(s *instance) bool { return slices.Contains(m.ips(s.addr), from.IP) }
+	return !from.Anonymous || g.password == "" || slices.ContainsFunc(g.sentinels, hasItsIP)
+}
+
+// maxAnonymousEpochStep keeps a caller from using up the epochs. Sentinels exchange theirs with each hello message.
+const maxAnonymousEpochStep = 1 << 16
+
+// considersVote reports whether a request for a vote counts. Behind NAT, a sentinel does not call from the address that
+// it announces, so it is enough to name a known candidate. A vote starts no failover.
+func (m *Machine) considersVote(from Caller, g *group, candidate string, epoch uint64) bool {
+	return m.believes(from, g) || g.sentinelByID(candidate) != nil && epoch <= m.epoch+maxAnonymousEpochStep
+}
+
+// HelloFrom processes a hello message that a client has published to this sentinel. Such a message can name any primary,
+// so it counts only from a sentinel. One that is not recognized sends the same message through the nodes.
+func (m *Machine) HelloFrom(from Caller, payload string) {
+	h, err := parseHello(payload)
+	if g := m.byName[h.name]; err != nil || g == nil || m.believes(from, g) {
+		m.Hello(payload)
+	}
+}
