@@ -53,14 +53,14 @@ func runAddNode(s *session) (any, error) {
 	if err == nil {
 		err = topology.SameBus(append(v.Alive(), n))
 	}
-	if err == nil {
-		err = v.CheckJoiner(n)
-	}
 	if err == nil && primary == nil && !n.Witness {
 		err = s.CopyFunctions(v, n)
 	}
 	v.Nodes = append(v.Nodes, n) // which v closes, too
 	if err != nil {
+		return nil, err
+	}
+	if err := v.Invite(n); err != nil {
 		return nil, err
 	}
 	if err := v.Introduce([]*topology.Node{n}); err != nil {

@@ -1,5 +1,7 @@
 package cluster
 
+import "errors"
+
 // Capabilities is the set of optional bus features that a node supports. It is
 // part of the node's record, so that a cluster can be upgraded one node at a
 // time: a feature is used only with nodes that announce it.
@@ -54,10 +56,35 @@ const (
 	capNewCluster
 )
 
-// ownCapabilities is what this release announces.
-const ownCapabilities = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters |
+// baseline is what release 0.6.0 announces. That release still checks each flag. A node without all of them is refused.
+const baseline = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | CapSyncReplication | CapVoters |
 	CapDataTypes | CapScripts | CapSketches | CapTenants | CapSearch | CapTimeSeries | CapTenantFunctions |
-	CapExtendedSearch | CapRegions | capEarlyFailover | capFitness | capAtomicSetSlot | capNewCluster
+	CapExtendedSearch | CapRegions | capEarlyFailover | capFitness | capAtomicSetSlot
+
+// ownCapabilities is what this release announces.
+const ownCapabilities = baseline | capNewCluster
+
+// ErrOldRelease is the reason why a node without the baseline is refused.
+var ErrOldRelease = errors.New("it runs a release before 0.6.0, which cannot be in one cluster with this one. " +
+	"Upgrade all nodes to 0.6.0 first, or stop all nodes and start them with this release")
+
+// RunsOldRelease reports whether the process that is linked as this member has announced less than the baseline.
+func (m *Machine) RunsOldRelease(id string) bool {
+	n, link := m.nodes[id], m.ends[id]
+	if n == nil || n.raw == nil || n.rec.Recalled { // nodes.conf has no capabilities
+		return false
+	}
+	return link.up && link.boot == n.rec.Version.Boot && !n.rec.Capabilities.Has(baseline)
+}
+
+// fromOldRelease reports whether the record in a meeting has less than the baseline.
+func (d delta) fromOldRelease() bool {
+	if len(d.records) == 0 {
+		return false
+	}
+	rec, err := ParseRecord(d.records[0])
+	return err == nil && !rec.Capabilities.Has(baseline)
+}
 
 // capabilities is what a node with this configuration announces in a new cluster.
 func (c *Config) capabilities() Capabilities {

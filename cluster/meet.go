@@ -272,18 +272,8 @@ func (m *Machine) leave(id string) {
 // refusesMeeting says why a meeting is refused, or returns "".
 func (m *Machine) refusesMeeting(from string, msg *meeting, d delta) string {
 	switch {
-	case m.voters.tooOld(d) && m.doc.regions.Binds():
-		return "this cluster has regions, and the node at " + m.ends[from].remote + " runs a release without them"
-	case m.voters.tooOld(d) && m.sharing.requires().Has(CapExtendedSearch):
-		return "this cluster uses search features of version 0.5.0, and the node at " + m.ends[from].remote + " runs a release without them"
-	case m.voters.tooOld(d) && m.sharing.requires().Has(CapTenantFunctions):
-		return "this cluster's tenants have functions, and the node at " + m.ends[from].remote + " runs a release without them"
-	case m.voters.tooOld(d) && m.sharing.requires().Has(CapTenants):
-		return "this cluster has tenants, and the node at " + m.ends[from].remote + " runs a release without them"
-	case m.voters.tooOld(d) && m.sharing.requires().Has(CapSearch):
-		return "this cluster has search indexes, and the node at " + m.ends[from].remote + " runs a release without them"
-	case m.voters.tooOld(d):
-		return "this cluster has fixed voters, and the node at " + m.ends[from].remote + " runs a release without them"
+	case d.fromOldRelease():
+		return "the node at " + m.ends[from].remote + " is too old: " + ErrOldRelease.Error()
 	case msg.refused || m.refuses(from, msg):
 		return "the nodes belong to different clusters, and both clusters have assigned slots"
 	}

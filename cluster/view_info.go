@@ -19,7 +19,7 @@ type LinkStats struct {
 	Hostile                                                              int64 // messages that were forged or malformed
 	PublishSent, PublishReceived, ShardPublishSent, ShardPublishReceived int64
 
-	Authentication string // what peers must have: none, secret, tls or secret+tls; "" if there is no bus
+	Authentication string // see gossip.Node.Authentication; "" if there is no bus
 	OtherSecret    int64  // links that do not use cluster-secret in both directions
 }
 

@@ -183,16 +183,3 @@ func (fv *fixedVoters) logVoters(old *document) {
 func (fv *fixedVoters) needsNewFormat() bool {
 	return fv.doc.active() || fv.start.accepted.by != "" || fv.doc.regions.Binds()
 }
-
-// tooOld reports whether a meeting comes from a release that cannot join this cluster.
-func (fv *fixedVoters) tooOld(d delta) bool {
-	if !fv.needsNewFormat() || len(d.records) == 0 {
-		return false
-	}
-	rec, err := ParseRecord(d.records[0])
-	required := CapVoters | fv.sharing.requires()
-	if fv.doc.regions.Binds() {
-		required |= CapRegions
-	}
-	return err == nil && !rec.Capabilities.Has(required)
-}

@@ -15,6 +15,7 @@ const complainEvery = time.Hour
 // grounds are the causes for a complaint. A connection that says nothing, as those of health checks do, is none.
 var grounds = [...]error{
 	errNotBus, errBadHello, errNoSecret, errForged, errFrameTooLong, errMalformed, cluster.ErrWire,
+	errNotAdmitted, cluster.ErrOldRelease,
 	errSecretUnknown, errSecretRemoved, errPlainPeer, errTLSPeer, errTLSExpired, errTLSUnknown, errTLSRefused, errTLS,
 }
 

@@ -67,6 +67,9 @@ func (m *mesh) connect(addr string, kind linkKind, expect string) (net.Conn, *se
 
 // connectAs is connect with a given identity. It gives up when ctx ends.
 func (m *mesh) connectAs(ctx context.Context, as identity, addr string, kind linkKind, expect string) (net.Conn, *session, error) {
+	if as.secret == nil {
+		as.passwords = m.currentAdmission().Passwords
+	}
 	if !m.tlsRequired.Load() {
 		conn, s, err := m.connectOnce(ctx, as, addr, kind, expect, false)
 		if r := (*refusal)(nil); !errors.As(err, &r) || r.status != helloNeedsTLS {
@@ -104,11 +107,25 @@ func (m *mesh) connectOnce(ctx context.Context, as identity, addr string, kind l
 		}
 	}
 	s, err := dialHandshake(conn, as, kind, expect)
+	if proved, answered := provedBy(s, err); answered && expect != "" && !m.admitsAnswer(conn, expect, proved) {
+		err = errNotAdmitted
+	}
 	if err != nil {
 		_ = raw.Close() // the handshake's error is the one to report
 		return nil, nil, explainAlert(err)
 	}
 	return conn, s, nil
+}
+
+// provedBy returns what the acceptor has proved in a handshake with that result, if it has given a verdict.
+func provedBy(s *session, err error) (proved credentials, answered bool) {
+	if r, refused := errors.AsType[*refusal](err); refused {
+		return r.proved, r.proved != credentials{}
+	}
+	if err != nil {
+		return credentials{}, false
+	}
+	return s.proved, true
 }
 
 // dial connects from bind-source-addr. If this machine does not have that address
@@ -187,6 +204,9 @@ func (m *mesh) reportDial(id, addr string, err error) {
 		}
 		return
 	}
+	if r != nil && r.status == helloNotAdmitted {
+		m.complainOfAdmission(id, addr)
+	}
 	if r != nil && (r.status == helloWrongNode || r.status == helloSelf) {
 		m.reachedOther(id, r.by.id, addr)
 		m.events.addressTaken(id, addr)
@@ -216,6 +236,10 @@ func (m *mesh) meet(addr string, token uint64) error {
 		m.dials--
 		m.mu.Unlock()
 		m.kick()
+		if r, refused := errors.AsType[*refusal](err); refused && r.status == helloNotAdmitted {
+			m.keys.invite(r.by.id, r.proved.key)
+			m.complainOfAdmission(r.by.id, addr)
+		}
 		if err != nil {
 			m.complain(addr, err)
 			m.events.dialled(token, nil, err)
@@ -297,7 +321,9 @@ func (m *mesh) install(l *link) (*link, error) {
 	if l.kind == bulkLink && !l.outbound && end.dial != nil {
 		l.before = append(l.before, end.dial)
 	}
-	if !p.member {
+	if p.member {
+		m.keys.learn(p.id, l.proved)
+	} else {
 		m.makeRoomLocked(p)
 	}
 	end.link, p.boot = l, l.peer.boot

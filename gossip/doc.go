@@ -24,7 +24,7 @@
 //     order. Each pair has a control link for state machine messages and memberlist packets and, on
 //     demand, a bulk link for memberlist streams, calls and pub/sub. The mesh is the set of a
 //     node's links.
-//   - Frame: a 3-byte length, a type byte and a body. With cluster-secret, the body is encrypted
+//   - Frame: a 3-byte length, a type byte and a body. With cluster-secret or node keys, the body is encrypted
 //     (sealed) and the header is authenticated.
 //   - Member: a node to which the state machine wants a link. It is redialed indefinitely, with
 //     backoff.
@@ -55,8 +55,9 @@
 //
 // With cluster-secret, only a peer that has the secret can complete the handshake. Each link
 // derives its keys from an X25519 exchange and the stretched secret. Both sides confirm the keys,
-// the dialer first. With tls-cluster, all of this runs inside mutual TLS. With neither, any peer
-// that can reach the port is trusted, as in Redis.
+// the dialer first. With tls-cluster, all of this runs inside mutual TLS. Without a secret,
+// node keys take its place: members are recognized by them, and a non-member must have what a
+// client would need (admission.go).
 //
 // In every mode, lengths are checked before memberlist or the state machine sees them (frame.go,
 // stream.go, guard.go). Malformed input closes its link and is counted.
@@ -75,7 +76,7 @@
 //	pubsubState.mu, pubsubPeer.mu or keyState.mu
 //	mesh.mu
 //	link.writing
-//	link.mu or pendingSet.mu
+//	link.mu, pendingSet.mu or keyring.mu
 //	streamTable.mu
 //	stream.mu
 //
@@ -91,13 +92,14 @@
 //     socket options and dial delays. socket.go makes the system calls of control links cheap.
 //   - Authentication: handshake.go, wire.go (its messages), secret.go (encryption), secrets.go
 //     (accepting a second secret), rekey.go (changing the secret of an open link) and tls.go.
+//     Without a secret: credentials.go (the proofs), admission.go (the rules) and keyring.go.
 //   - memberlist: members.go, transport.go and joiner.go.
 //   - Pub/sub: pubsub.go, pubsub_interest.go and pubsub_frame.go. pubsub_loss.go detects lost
 //     messages, and pubsub_direct.go sends to one node.
 //   - Requests to members, which replicate cached scripts: call.go.
 //   - nodes.conf: save.go decides when to write it, and store.go and journal.go write it.
 //     backlog.go handles a slow disk, and unsaved.go a start on a full disk. store_raft.go and
-//     store_shared.go write the files for Raft and the shared state.
+//     store_shared.go write the files for Raft and the shared state, and store_keys.go the node keys.
 //   - duplicate.go rejects copies of running nodes, and relocate.go finds members at new
 //     addresses. probe.go checks who answers at an address.
 //   - timeline.go records events, and debug.go injects faults.

@@ -115,6 +115,8 @@ func newDriver(cfg Config, log logger, st *store, saved *cluster.Saved, secret [
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 	d.self = d.name()
 	d.mesh = newMesh(identity{self: d.self, secret: secret, others: others}, source, log, d.stats, d)
+	d.mesh.admission = cfg.Admission
+	d.mesh.id.key = st.loadKeys(saved, d.mesh.keys, log)
 	d.mesh.dialControl = cfg.DialControl
 	d.mesh.serverTLS, d.mesh.clientTLS = cfg.TLS.Server, cfg.TLS.Client
 	d.mesh.tlsRequired.Store(cfg.TLS.Required)
@@ -172,6 +174,7 @@ func (d *driver) renew() error {
 
 func (d *driver) start(listeners []net.Listener) {
 	d.listeners = listeners
+	d.mesh.tasks.Go(func() { d.store.saveKeys(d.mesh) })
 	for _, ln := range listeners {
 		d.mesh.listen(ln)
 	}

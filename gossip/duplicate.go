@@ -32,7 +32,7 @@ func (m *mesh) judgeIncarnation(who peerName) helloStatus {
 	if known == (bootID{}) { // no link since this node started: a whole cluster may have restarted at new addresses
 		timeout /= 4
 	}
-	if found, err := m.probe(addr, who.id, timeout); err == nil && found != who {
+	if found, _, err := m.probe(addr, who.id, timeout); err == nil && found != who {
 		return helloTwin
 	}
 	return helloOK

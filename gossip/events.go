@@ -102,6 +102,10 @@ func (d *driver) step(l *link, body []byte) {
 	if l.self != d.self || d.stuck() {
 		return
 	}
+	if d.machine.RunsOldRelease(l.peer.id) {
+		l.close(cluster.ErrOldRelease)
+		return
+	}
 	if err := d.machine.Step(clock(), l.peer.id, body); err != nil {
 		d.stats.droppedHostile.Add(1)
 		l.close(err)

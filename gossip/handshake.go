@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"time"
 )
 
@@ -25,6 +26,7 @@ var (
 type refusal struct {
 	status helloStatus
 	by     peerName
+	proved credentials // of the acceptor, if the status is its verdict
 }
 
 func (r *refusal) Error() string { return "gossip: link refused: " + r.status.String() }
@@ -40,6 +42,9 @@ type identity struct {
 	secret []byte   // stretched; nil: none is configured
 	others [][]byte // further secrets that peers may use; a nil entry stands for no secret
 
+	key       *ecdh.PrivateKey // the node key, which a handshake without a secret proves; may be nil
+	passwords []PasswordHash   // that such a handshake offers
+
 	needsTLS bool // the incoming connection is plain and must be refused
 }
 
@@ -47,8 +52,9 @@ type identity struct {
 type session struct {
 	self, peer  peerName
 	kind        linkKind
-	read, write *sealer // nil without a secret
-	secret      []byte  // the one that both sides proved
+	read, write *sealer     // nil without a secret or node keys
+	secret      []byte      // the one that both sides proved
+	proved      credentials // by the peer
 }
 
 // dialHandshake introduces us on a fresh connection. expect is the node that must answer, "" for whoever is there (MEET).
@@ -66,7 +72,7 @@ func dialHandshake(conn net.Conn, id identity, kind linkKind, expect string) (*s
 	if err != nil {
 		return nil, err
 	}
-	if exchange != nil {
+	if id.secret != nil {
 		h.flags |= helloSecure
 	}
 	out, err := h.encode()
@@ -88,24 +94,32 @@ func dialHandshake(conn net.Conn, id identity, kind linkKind, expect string) (*s
 		return nil, errNotBus
 	}
 	if answer.status != helloOK {
-		return nil, &refusal{answer.status, answer.from}
+		return nil, &refusal{status: answer.status, by: answer.from}
 	}
 	if expect != "" && answer.from.id != expect {
-		return nil, &refusal{helloWrongNode, answer.from}
+		return nil, &refusal{status: helloWrongNode, by: answer.from}
 	}
-	s := &session{self: id.self, peer: answer.from, kind: kind}
-	status, err := exchange.asDialler(conn, s, answer.key, out, in)
+	s := &session{self: id.self, peer: answer.from, kind: kind, proved: credentials{secret: id.secret != nil}}
+	if id.secret == nil && answer.key == [32]byte{} { // release 0.6.0 has no node key
+		exchange = nil
+	}
+	var status helloStatus
+	if id.secret == nil && exchange != nil {
+		status, err = exchange.proveAsDialler(conn, s, id, answer.key, slices.Concat(out, in))
+	} else {
+		status, err = exchange.asDialler(conn, s, answer.key, out, in)
+	}
 	if err != nil {
 		return nil, err
 	}
 	if status != helloOK {
-		return nil, &refusal{status, answer.from}
+		return nil, &refusal{status, answer.from, s.proved}
 	}
 	return s, conn.SetDeadline(time.Time{})
 }
 
-// acceptHandshake is the other side. admit judges the hello of a client that holds the secret, within handshakeTimeout.
-func acceptHandshake(conn net.Conn, id identity, admit func(*clientHello) helloStatus) (*session, error) {
+// acceptHandshake is the other side. admit judges a client that has completed its proofs, within handshakeTimeout.
+func acceptHandshake(conn net.Conn, id identity, admit func(*clientHello, credentials) helloStatus) (*session, error) {
 	if err := conn.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
 		return nil, err
 	}
@@ -125,6 +139,9 @@ func acceptHandshake(conn net.Conn, id identity, admit func(*clientHello) helloS
 		return nil, fmt.Errorf("%w: %w", errForeign, err)
 	}
 	id, fits := id.matching(hello)
+	if hello.key == [32]byte{} { // release 0.6.0 has no node key
+		id.key = nil
+	}
 	answer := &serverHello{status: judge(hello, id, fits), from: id.self}
 	exchange, err := newExchange(id, &answer.key, &answer.random)
 	if err != nil {
@@ -138,15 +155,21 @@ func acceptHandshake(conn net.Conn, id identity, admit func(*clientHello) helloS
 		return nil, fmt.Errorf("%w: %w", errForeign, err)
 	}
 	if answer.status != helloOK {
-		return nil, &refusal{answer.status, hello.from}
+		return nil, &refusal{status: answer.status, by: hello.from}
 	}
-	s := &session{self: id.self, peer: hello.from, kind: hello.kind}
-	status, err := exchange.asAcceptor(conn, s, hello.key, in, out, func() helloStatus { return admit(hello) })
+	s := &session{self: id.self, peer: hello.from, kind: hello.kind, proved: credentials{secret: id.secret != nil}}
+	verdict := func() helloStatus { return admit(hello, s.proved) }
+	var status helloStatus
+	if id.secret == nil && exchange != nil {
+		status, err = exchange.proveAsAcceptor(conn, s, id, hello.key, slices.Concat(in, out), verdict)
+	} else {
+		status, err = exchange.asAcceptor(conn, s, hello.key, in, out, verdict)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errForeign, err)
 	}
 	if status != helloOK {
-		return nil, &refusal{status, hello.from}
+		return nil, &refusal{status: status, by: hello.from}
 	}
 	return s, conn.SetDeadline(time.Time{})
 }
@@ -174,9 +197,9 @@ type exchange struct {
 	private *ecdh.PrivateKey
 }
 
-// newExchange makes the ephemeral key and fills in the fields of our hello; nil without a secret.
+// newExchange makes the ephemeral key and fills in the fields of our hello; nil without a secret or a node key.
 func newExchange(id identity, public *[32]byte, random *[16]byte) (*exchange, error) {
-	if id.secret == nil {
+	if id.secret == nil && id.key == nil {
 		return nil, nil
 	}
 	private, err := ecdh.X25519().GenerateKey(rand.Reader)
@@ -190,12 +213,16 @@ func newExchange(id identity, public *[32]byte, random *[16]byte) (*exchange, er
 	return &exchange{secret: id.secret, others: id.others, private: private}, nil
 }
 
-func (e *exchange) keys(peer [32]byte, clientHello, serverHello []byte) (*linkKeys, error) {
+func sharedKey(private *ecdh.PrivateKey, peer [32]byte) ([]byte, error) {
 	public, err := ecdh.X25519().NewPublicKey(peer[:])
 	if err != nil {
 		return nil, err
 	}
-	shared, err := e.private.ECDH(public)
+	return private.ECDH(public)
+}
+
+func (e *exchange) keys(peer [32]byte, clientHello, serverHello []byte) (*linkKeys, error) {
+	shared, err := sharedKey(e.private, peer)
 	if err != nil {
 		return nil, err
 	}

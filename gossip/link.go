@@ -45,6 +45,7 @@ type link struct {
 	conn     net.Conn
 	self     peerName // who we were when it was made
 	peer     peerName
+	proved   credentials // by the peer
 	kind     linkKind
 	outbound bool
 	created  time.Time
@@ -62,7 +63,7 @@ type link struct {
 	wake chan struct{} // one token: there is something in pending, or closed was set
 
 	writing sync.Mutex // held by the writer during a write, and tried by push
-	seal    *sealer    // nil without a secret
+	seal    *sealer    // nil on a plain link
 	spare   []byte     // the other send buffer
 	sealed  []byte     // memory for encrypted frames
 	unsent  []byte     // what push has taken and the socket has not, ready for the wire
@@ -78,7 +79,7 @@ type link struct {
 
 func newLink(conn net.Conn, s *session, outbound bool, limit int64, stats *linkStats) *link {
 	l := &link{
-		conn: conn, self: s.self, peer: s.peer, kind: s.kind, outbound: outbound, created: time.Now(),
+		conn: conn, self: s.self, peer: s.peer, proved: s.proved, kind: s.kind, outbound: outbound, created: time.Now(),
 		limit: sendLimit(limit, s.kind), stats: stats, seal: s.write, wake: make(chan struct{}, 1),
 		ended: make(chan struct{}), keys: keyState{read: s.secret, write: s.secret},
 	}

@@ -59,6 +59,10 @@ func (m *mesh) greet(conn net.Conn) {
 		if errors.As(err, &r) && (r.status == helloTwin || r.status == helloOutdated) {
 			m.events.twin(r.by, conn.RemoteAddr())
 		}
+		if r != nil && r.status == helloNotAdmitted {
+			m.stats.droppedForeign.Add(1)
+			m.complainOfAdmission(r.by.id, conn.RemoteAddr().String())
+		}
 		// A member that is told to use TLS dials again with it, or logs why it cannot.
 		if (r == nil || errors.Is(err, errNoSecret) || errors.Is(err, errPlainPeer) && !m.isMember(r.by.id)) && m.ctx.Err() == nil {
 			m.stats.droppedForeign.Add(1)
@@ -80,9 +84,16 @@ func (m *mesh) accept(raw net.Conn) (net.Conn, *session, error) {
 	}
 	id := m.identity()
 	id.needsTLS = m.tlsRequired.Load() && !isTLS(conn)
-	s, err := acceptHandshake(conn, id, func(h *clientHello) helloStatus {
+	if id.accepts(nil) {
+		id.passwords = m.currentAdmission().Passwords
+	}
+	s, err := acceptHandshake(conn, id, func(h *clientHello, proved credentials) helloStatus {
 		if h.from.id == proberID {
-			m.noteProbe(h.from.boot, raw.RemoteAddr())
+			m.noteProbe(conn, h.from.boot, proved)
+			return helloUnavailable
+		}
+		if !m.admitsCaller(conn, h.from, proved) {
+			return helloNotAdmitted
 		}
 		return m.admit(h)
 	})

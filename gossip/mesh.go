@@ -72,6 +72,10 @@ type mesh struct {
 	savedAddrs  []string        // bus addresses in nodes.conf at the start. Set before the first peer is.
 	refused     func(id string) // called when a member's address refuses a connection; may be nil. Set before the first peer is.
 
+	admission      func() Admission // nil admits any peer. Set before the first peer is.
+	keys           *keyring         // has its own lock, taken inside mu or alone
+	refusalPending atomic.Bool      // see complainOfAdmission
+
 	serverTLS, clientTLS func() *tls.Config // see TLS. Set before the first peer is.
 	tlsRequired          atomic.Bool        // tls-cluster
 
@@ -125,6 +129,7 @@ func newMesh(id identity, source *net.TCPAddr, log logger, stats *linkStats, eve
 		wake:    make(chan struct{}, 1),
 		peers:   make(map[string]*peer),
 		pending: newPendingSet(maxPending),
+		keys:    newKeyring(),
 	}
 	m.source.Store(source)
 	m.ctx, m.cancel = context.WithCancel(context.Background())
@@ -197,10 +202,14 @@ func (m *mesh) setMembers(addrs map[string]string) {
 		}
 		m.forgetLocked(p)
 	}
+	m.keys.keepOnly(addrs)
 	for id, addr := range addrs {
 		p := m.peerLocked(id)
 		if !p.member {
 			p.member = true
+			if l := p.ends[controlLink].link; l != nil {
+				m.keys.learn(id, l.proved)
+			}
 			p.ends[controlLink].wanted = true
 			p.ends[controlLink].nextTry = m.firstTryLocked(id, addr)
 		}

@@ -202,6 +202,7 @@ func TestLinksCarryFramesInOrder(t *testing.T) {
 // The peers of a restarted node are in their back-off. Until it has a link, it refuses CLUSTER FAILOVER.
 func TestRestartedNodeDialsSavedMembersAtOnce(t *testing.T) {
 	m := &mesh{id: identity{self: testName(9)}, peers: map[string]*peer{}, savedAddrs: []string{"127.0.0.1:1"}}
+	m.keys = newKeyring()
 	saved, learned := testName(1).id, testName(2).id
 	began := time.Now()
 	m.setMembers(map[string]string{saved: "127.0.0.1:1", learned: "127.0.0.1:2"})

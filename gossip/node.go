@@ -38,6 +38,8 @@ type Config struct {
 	AlternateSecret string // see Secrets.Alternate
 	SecretOptional  bool   // see Secrets.Optional
 	TLS             TLS
+	// Admission is called for each handshake without a secret, from any goroutine. If it is nil, any peer is admitted.
+	Admission func() Admission
 
 	Log Logger
 

@@ -25,21 +25,21 @@ const (
 	slowestProbe = dialTimeout + handshakeTimeout
 )
 
-// probe returns the name of the process with that ID at an address, or the zero value and the reason.
-func (m *mesh) probe(addr, id string, timeout time.Duration) (peerName, error) {
+// probe returns the name of the process with that ID at an address and what it has proved, or an error.
+func (m *mesh) probe(addr, id string, timeout time.Duration) (peerName, credentials, error) {
 	ctx, cancel := context.WithTimeout(m.ctx, timeout)
 	defer cancel()
 	as := m.identity()
 	as.self.id = proberID
 	conn, s, err := m.connectAs(ctx, as, addr, bulkLink, id)
 	if r, refused := errors.AsType[*refusal](err); refused && r.status == helloUnavailable {
-		return r.by, nil
+		return r.by, r.proved, nil
 	}
 	if err != nil {
-		return peerName{}, err
+		return peerName{}, credentials{}, err
 	}
 	_ = conn.Close() // it was only a probe
-	return s.peer, nil
+	return s.peer, s.proved, nil
 }
 
 // Probe connects to the addresses at which this node knows a member: its bus port, and then its client port. secure
@@ -58,7 +58,7 @@ func (n *Node) Probe(id string, secure bool) error {
 		const text = "ERR Cannot reach the node at its announced %s address %s: %s"
 		return cluster.Error(fmt.Sprintf(text, kind, addr, why))
 	}
-	if _, err := m.probe(address(bus), id, slowestProbe); err != nil {
+	if _, _, err := m.probe(address(bus), id, slowestProbe); err != nil {
 		return unreachable("cluster bus", address(bus), err)
 	}
 	_, preferred := v.ClientAddress(id, secure)
@@ -82,7 +82,7 @@ func (m *mesh) findAt(id, addr string, found func(peerName)) {
 	}
 	m.probes++
 	m.tasks.Go(func() {
-		if who, err := m.probe(addr, id, slowestProbe); err == nil && m.judgeIncarnation(who) == helloOK {
+		if who, _, err := m.probe(addr, id, slowestProbe); err == nil && m.judgeIncarnation(who) == helloOK {
 			m.dialAt(id, addr)
 			found(who)
 		}
@@ -93,10 +93,13 @@ func (m *mesh) findAt(id, addr string, found func(peerName)) {
 }
 
 // noteProbe reports an authenticated probe, if it comes from a linked peer.
-func (m *mesh) noteProbe(from bootID, source net.Addr) {
+func (m *mesh) noteProbe(conn net.Conn, from bootID, proved credentials) {
 	for _, l := range m.allLinks() {
-		if l.kind == controlLink && l.peer.boot == from {
-			m.events.probed(l, source)
+		if l.kind != controlLink || l.peer.boot != from {
+			continue
+		}
+		if m.keys.knows(l.peer.id, proved.key) || m.admitsAnyID(conn, proved) {
+			m.events.probed(l, conn.RemoteAddr())
 		}
 	}
 }

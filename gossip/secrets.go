@@ -68,9 +68,11 @@ func (m *mesh) setSecrets(s Secrets) error {
 	return nil
 }
 
-// Authentication says what a peer must have to get a link: "none", "secret", "tls" or "secret+tls".
+// Authentication says what a non-member must have to get a link: "none", "local", "password", "secret", "tls" or
+// "secret+tls". With "local", it needs a password unless it is on this machine.
 func (n *Node) Authentication() string {
-	secret, tls := !n.d.mesh.identity().accepts(nil), n.d.mesh.tlsRequired.Load()
+	m := n.d.mesh
+	secret, tls := !m.identity().accepts(nil), m.tlsRequired.Load()
 	switch {
 	case secret && tls:
 		return "secret+tls"
@@ -79,7 +81,7 @@ func (n *Node) Authentication() string {
 	case tls:
 		return "tls"
 	}
-	return "none"
+	return [...]string{GuardNone: "none", GuardLocal: "local", GuardPassword: "password"}[m.currentAdmission().Guard]
 }
 
 func (d *driver) tellAuthentication() {

@@ -116,7 +116,7 @@ func packID(id string) (out [idBytes]byte, err error) {
 func unpackID(b []byte) string { return hex.EncodeToString(b[:idBytes]) }
 
 // The handshake. All of it has a fixed length, so that an unauthenticated connection can make us hold that many bytes and no
-// more. The parts in brackets are there with a cluster-secret.
+// more. The parts in brackets are there with a cluster-secret, or with the node keys of credentials.go.
 //
 //	client hello:   magic 8 | kind 1 | flags 1 | id 20 | boot 16 | expected id 20 | X25519 key 32 | random 16
 //	server hello:   magic 8 | status 1         | id 20 | boot 16                  | X25519 key 32 | random 16
@@ -151,6 +151,8 @@ const (
 	helloUnavailable // shutting down, or not a kind of link for non-members
 	// In the server's hello:
 	helloNeedsTLS // the acceptor has tls-cluster, and the connection is plain
+	// In its verdict:
+	helloNotAdmitted // see admission.go
 )
 
 func (s helloStatus) String() string {
@@ -169,6 +171,8 @@ func (s helloStatus) String() string {
 		return "a newer incarnation of this node is already connected to the peer"
 	case helloNeedsTLS:
 		return "tls-cluster is enabled, but the peer does not use TLS"
+	case helloNotAdmitted:
+		return "the peer does not know this node as a member, and they share no password or cluster-secret"
 	default:
 		return "the peer is not accepting more links"
 	}

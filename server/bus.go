@@ -65,7 +65,7 @@ func (s *Server) openBus() (err error) {
 		b.topologyChanged() // the primary is at its other port
 		return nil
 	})
-	b.WarnIfOpen()
+	b.ReviewPasswords()
 	s.cfg.Hook("bind", b.rebind)
 	return nil
 }
@@ -77,6 +77,10 @@ func (h memberHost) Data() cluster.Data     { return h.s.clusterData() }
 func (h memberHost) Gate(f func())          { h.s.ks.Gate(f) }
 func (h memberHost) Replicas() int          { return h.s.repl.primary.LocalReplicaCount() }
 func (h memberHost) PasswordRequired() bool { return h.s.PasswordRequired() }
+
+func (h memberHost) OperatorPasswords() []gossip.PasswordHash {
+	return h.s.access.Users.PasswordsFor("cluster|meet")
+}
 
 func (h memberHost) AwaitCommit(end time.Time) bool { return h.s.awaitCommit(end) }
 

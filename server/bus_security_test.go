@@ -10,11 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/config"
-	"clusternode/internal/redislog"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
-	"clusternode/internal/testing/testserver"
 )
 
 // A primary takes writes and publishes while its cluster adopts a secret and then rotates it.
@@ -22,7 +19,7 @@ func TestSecretRotationByConfigSet(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startShardPair(t)
-	p.awaitClusterInfo("cluster_bus_authentication:none")
+	p.awaitClusterInfo("cluster_bus_authentication:local")
 	sent := 0
 	subscribe := func() *testClient {
 		poll.Until(t, func() bool { return len(p.s.bus.node.Links()) > 0 && len(r.s.bus.node.Links()) > 0 }, "a link")
@@ -60,7 +57,7 @@ func TestSecretRotationByConfigSet(t *testing.T) {
 	}
 	set("cluster-secret-alternate", "one")
 	set("cluster-secret", "one", "cluster-secret-optional", "yes")
-	p.awaitClusterInfo("cluster_bus_authentication:none")
+	p.awaitClusterInfo("cluster_bus_authentication:local")
 	awaitLinks()
 	set("cluster-secret-alternate", "", "cluster-secret-optional", "no")
 	p.awaitClusterInfo("cluster_bus_authentication:secret")
@@ -92,31 +89,4 @@ func (l *warningLog) count(text string) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return strings.Count(l.text.String(), text)
-}
-
-func TestWarningOfOpenBus(t *testing.T) {
-	testrun.Tier2(t)
-	t.Parallel()
-	const warning = "the cluster bus has no authentication"
-	start := func(directives ...string) (*Server, *warningLog) {
-		port, err := testserver.FreePort()
-		require.NoError(t, err)
-		cfg, log := config.New(), new(warningLog)
-		_, err = cfg.Load(append([]string{"--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--save", "", "--dir", t.TempDir(),
-			"--cluster-enabled", "yes"}, directives...), strings.NewReader(""))
-		require.NoError(t, err)
-		s, err := New(Options{Config: cfg, Log: redislog.New(redislog.Options{Level: redislog.Warning, Out: log})})
-		require.NoError(t, err)
-		s.Start()
-		t.Cleanup(s.Close)
-		return s, log
-	}
-	_, log := start("--requirepass", "p")
-	require.Equal(t, 1, log.count(warning))
-	_, log = start("--requirepass", "p", "--cluster-secret", "s")
-	require.Zero(t, log.count(warning))
-	s, log := start()
-	require.Zero(t, log.count(warning))
-	require.NoError(t, s.cfg.Set([]config.Pair{{Name: "requirepass", Value: "p"}}, true))
-	poll.Until(t, func() bool { return log.count(warning) == 1 }, "the warning")
 }

@@ -31,7 +31,7 @@ func (s *Server) followTopology() {
 		select {
 		case <-second.C:
 			second.Reset(osproc.Aligned(time.Second))
-			s.bus.WarnIfOpen() // CONFIG SET and several ACL commands can change it
+			s.bus.ReviewPasswords() // CONFIG SET and several ACL commands can change them
 		case <-s.bus.topology:
 			s.noteGainedSlots(owned)
 			if !s.busReplica() { // the role is read again after this wait

@@ -34,7 +34,7 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 		f.Autopilot.StaleSeeds = *stale
 	}
 	f.Spare = a.State != "off" && !f.Replica && !slices.ContainsFunc(f.Layout.Members, func(m health.Member) bool { return m.ID == v.MyID() && m.OwnsSlots })
-	f.NoFailover, f.BusExposed = b.cfg.Bool("cluster-replica-no-failover"), b.exposed()
+	f.NoFailover = b.cfg.Bool("cluster-replica-no-failover")
 	if err := b.node.SaveError(); err != nil {
 		f.NodesConfError = err.Error()
 	}

@@ -30,6 +30,8 @@ type Host interface {
 	Replicas() int
 	// PasswordRequired reports whether clients must authenticate.
 	PasswordRequired() bool
+	// OperatorPasswords returns the passwords with which a client may run CLUSTER MEET, in a stable order.
+	OperatorPasswords() []gossip.PasswordHash
 }
 
 // Options are what a member is made of.
@@ -79,7 +81,7 @@ type Member struct {
 	damages         atomic.Int64           // see watchDamaged
 	staleSeeds      atomic.Pointer[health.StaleSeeds]
 
-	warnedOpen               atomic.Bool // see WarnIfOpen
+	onlyPasswords            atomic.Bool // see ReviewPasswords
 	followedID, warnedNoPort string      // see PrimaryAddress
 }
 
@@ -108,6 +110,7 @@ func Start(o Options) (*Member, error) {
 	bus.Secret, bus.AlternateSecret, bus.SecretOptional = secrets.Current, secrets.Alternate, secrets.Optional
 	bus.SendLimit, bus.SourceAddr, bus.Log = c.Int("cluster-link-sendbuf-limit"), c.String("bind-source-addr"), busLog{o.Log}
 	bus.TLS.Required = c.Bool("tls-cluster")
+	bus.Admission = b.admission
 	bus.Data, bus.Pause, bus.Resume, bus.Await = o.Host.Data, b.hold, resume, b.await
 	node, err := gossip.Start(bus)
 	if err != nil {

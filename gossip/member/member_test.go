@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -15,6 +14,7 @@ import (
 
 	"clusternode/cluster"
 	"clusternode/config"
+	"clusternode/gossip"
 	"clusternode/internal/redislog"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
@@ -33,6 +33,8 @@ func (h *host) PauseWrites(on bool)      { h.paused.Store(on) }
 func (*host) AwaitCommit(time.Time) bool { return true }
 func (*host) Replicas() int              { return 1 }
 func (h *host) PasswordRequired() bool   { return h.password }
+
+func (*host) OperatorPasswords() []gossip.PasswordHash { return nil }
 
 func options(t *testing.T, h *host, directives ...string) Options {
 	c := config.New()
@@ -94,16 +96,6 @@ func TestChoosesNoShardWhileItLearnsOfNodes(t *testing.T) {
 	fresh.tasks.Go(fresh.FollowSeeds)
 	poll.Contains(t, "Joining the shard", func() string { return log() })
 	require.GreaterOrEqual(t, time.Since(began), joinEvery, "it has met the seed since the previous round")
-}
-
-func TestWarnsOnceOfAnOpenBus(t *testing.T) {
-	b, log := start(t, &host{password: true})
-	warnings := func(secret string) int {
-		require.NoError(t, b.cfg.Set([]config.Pair{{Name: "cluster-secret", Value: secret}}, true))
-		b.WarnIfOpen()
-		return strings.Count(log(), "has no authentication")
-	}
-	require.Equal(t, []int{1, 1, 1, 2}, []int{warnings(""), warnings(""), warnings("a secret of some length"), warnings("")})
 }
 
 func TestWritePauseEndsByItself(t *testing.T) {

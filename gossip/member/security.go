@@ -1,6 +1,11 @@
 package member
 
-import "clusternode/gossip"
+import (
+	"crypto/sha256"
+	"slices"
+
+	"clusternode/gossip"
+)
 
 // secrets reads the cluster-secret directives.
 func (b *Member) secrets() gossip.Secrets {
@@ -20,20 +25,31 @@ func (b *Member) hookSecurity() {
 	})
 }
 
-// WarnIfOpen logs a warning each time that the node enters the state in which clients need a
-// password but the bus does not authenticate its peers. It also tells the autopilot, which waits in that state.
-func (b *Member) WarnIfOpen() {
-	open := b.exposed()
-	was := b.warnedOpen.Swap(open)
-	if open != was && b.piloted() {
-		_ = b.configure() // fails when the node ends
+// admission gives the bus the protection that the client port has.
+func (b *Member) admission() gossip.Admission {
+	var a gossip.Admission
+	switch {
+	case b.host.PasswordRequired():
+		a.Guard = gossip.GuardPassword
+	case b.cfg.Bool("protected-mode"):
+		a.Guard = gossip.GuardLocal
 	}
-	if open && !was {
-		b.log.Warning("WARNING: Clients need a password, but the cluster bus has no authentication. Anyone who can reach port %d can join "+
-			"the cluster and take over slots. Set cluster-secret (without cluster-secret-optional) or tls-cluster on all nodes.", b.node.BusPort())
+	if password := b.cfg.String("masterauth"); password != "" {
+		a.Passwords = append(a.Passwords, sha256.Sum256([]byte(password)))
 	}
+	for _, hash := range b.host.OperatorPasswords() {
+		if !slices.Contains(a.Passwords, hash) {
+			a.Passwords = append(a.Passwords, hash)
+		}
+	}
+	return a
 }
 
-func (b *Member) exposed() bool {
-	return b.host.PasswordRequired() && b.node.Authentication() == "none"
+// ReviewPasswords tells the autopilot when clients begin or cease to need a password while the node has neither
+// cluster-secret nor tls-cluster. The autopilot waits in that state.
+func (b *Member) ReviewPasswords() {
+	only := b.node.Authentication() == "password"
+	if b.onlyPasswords.Swap(only) != only && b.piloted() {
+		_ = b.configure() // fails when the node ends
+	}
 }

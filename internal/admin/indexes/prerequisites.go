@@ -22,7 +22,8 @@ func readPrerequisites(conn *client.Conn) (prerequisites, error) {
 	p := prerequisites{addr: conn.Addr, noVoters: voters == "off"}
 	if voters != "" {
 		info, err = conn.Text("CLUSTER", "INFO")
-		p.noSecret = client.InfoField(info, "cluster_bus_authentication") == "none"
+		method := client.InfoField(info, "cluster_bus_authentication")
+		p.noSecret = method == "none" || method == "local" || method == "password"
 	}
 	if isRefusal(err) {
 		return p, nil

@@ -49,13 +49,19 @@ func (s *Access) needsPassword(n *Node, users userSet) bool {
 	return strings.HasPrefix(client.ErrorReply(err), "NOAUTH")
 }
 
+// busAuthentication returns cluster_bus_authentication, which Redis and Valkey do not have.
+func (n *Node) busAuthentication() (string, error) {
+	info, err := n.Conn.Text("CLUSTER", "INFO")
+	return client.InfoField(info, "cluster_bus_authentication"), err
+}
+
 // busIsOpen reports whether the node is known to have no authentication on the cluster bus.
 func (n *Node) busIsOpen() bool {
-	info, err := n.Conn.Text("CLUSTER", "INFO")
+	method, err := n.busAuthentication()
 	if err != nil {
 		return false
 	}
-	if method := client.InfoField(info, "cluster_bus_authentication"); method != "" {
+	if method != "" {
 		return method == "none"
 	}
 	// Redis, Valkey and the first release of clusternode do not have that field.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"strings"
 	"time"
 
 	"clusternode/internal/netx"
@@ -93,6 +94,21 @@ func (v *View) meet(s *Access) error {
 		return err
 	}
 	return v.AwaitAddresses(s)
+}
+
+// Invite has a new node meet a member. A node that shares no password with its peers admits only those that it was told
+// to meet, so Introduce alone would not do.
+func (v *View) Invite(n *Node) error {
+	if method, _ := n.busAuthentication(); method == "" || method == "none" || strings.Contains(method, "secret") {
+		return nil
+	}
+	for _, member := range v.Alive() {
+		if command := member.meetCommand(n); member != n && command != nil {
+			_, err := n.Conn.Do(command...)
+			return err
+		}
+	}
+	return nil
 }
 
 // Introduce tells every node of the whole cluster about some nodes, and them about it.

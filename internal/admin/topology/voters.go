@@ -2,7 +2,6 @@ package topology
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -126,26 +125,4 @@ func (v *View) MarkWitnesses() {
 	for _, n := range v.Filter(func(n *Node) bool { return n.Voters.State == "" }) {
 		n.Witness = slices.ContainsFunc(v.Nodes, func(other *Node) bool { return slices.Contains(other.Voters.Witnesses, n.ID) })
 	}
-}
-
-// CheckJoiner returns an error if the cluster has fixed voters, tenants or search indexes, and the new node does not
-// support them.
-func (v *View) CheckJoiner(n *Node) error {
-	if v.Shared().Tenants > 0 {
-		if _, err := n.Conn.Do("CLUSTER", "TENANT", "LIST"); strings.Contains(strings.ToLower(client.ErrorReply(err)), "unknown subcommand") {
-			return fmt.Errorf("%s cannot join: the cluster has tenants, and that node runs a release without them. Upgrade it first", n.Addr)
-		}
-	}
-	if v.Shared().Version > 0 && client.InfoNumber(v.SharingNode().infoSection("search"), "search_number_of_indexes") > 0 {
-		if modules, err := n.Conn.Text("INFO", "modules"); err == nil && !strings.Contains(modules, "module:name=search,") {
-			return fmt.Errorf("%s cannot join: the cluster has search indexes, and that node runs a release without them. Upgrade it first", n.Addr)
-		}
-	}
-	if !v.Voters().Fixed() || n.Voters.State != "" {
-		return nil
-	}
-	if _, err := n.Conn.Do("CLUSTER", "VOTERS"); err == nil || !strings.Contains(strings.ToLower(err.Error()), "unknown subcommand") {
-		return nil
-	}
-	return fmt.Errorf("%s cannot join: the cluster has fixed voters, and that node runs a release without them. Upgrade it first", n.Addr)
 }

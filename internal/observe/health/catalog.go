@@ -552,9 +552,9 @@ var Catalog = []State{
 	// Nodes differ in `cluster-pinned-from`.
 	// Repair: Restart with the same value.
 	{Kind: PinningDiffers, Alert: ProblemAlert},
-	// Clients need a password, but the cluster bus does not.
-	// Repair: Set `cluster-secret`.
-	{Kind: OpenBus, Warning: true, Compared: true, Alert: WarningAlert},
+	// Clients need a password, but the cluster bus of a Redis, Valkey or 0.6.0 node does not.
+	// Repair: Upgrade the node, or set `cluster-secret` or `tls-cluster`.
+	{Kind: OpenBus, Warning: true, Compared: true},
 }
 
 // State describes the kind. It is empty for a kind of a later release.

@@ -10,62 +10,62 @@ import (
 
 // Facts describe one node. The zero value is a healthy standalone primary.
 type Facts struct {
-	Stall                  string // why it cannot execute commands
-	Loading, Recovering    bool
-	ScriptBusy             bool
-	FunctionBusy           bool // the busy script is known to be a function
-	Paused, ShuttingDown   bool
-	Clients, MaxClients    int64
-	Memory, MaxMemory      int64 // the bytes that count toward the limit, and the limit
-	CanEvict               bool  // the policy allows it, and there are such keys
-	CanCompress            bool  // value-compression may still make room
-	TooFewReplicas         bool  // for min-replicas-to-write
-	GoodReplicas           int64 // those that count for it
-	RDBFailed              bool
-	AOFError               string
-	AOFRewriteFailed       bool
-	AOFBehind              bool // writes wait for the AOF
-	RefusesOwnMasterauth   bool // a node with its users would not accept it as a replica
-	Replica                bool
-	Link                   Link       // of a replica
-	Followers              []Follower // the replicas that are online
-	RefusedReplica         string     // why it refuses a replica that lacks a data type
-	Synchronous            bool       // the shard has cluster-durability sync
-	InSync                 bool
-	InSyncReplicas         int
-	WaitsFor               string // what synchronous replication waits for
-	Down                   string // why cluster_state is fail
-	Uncovered              int    // the slots that nobody serves although it is ok
-	ProxyUnreachable       string // the node to which the proxy cannot open a link, and why
-	Rival                  string // a replica whose data this restarted primary cannot compare with its own
-	RecoveryWaitsFor       string // what this restarted primary waits for
-	AwaitsPrimary          bool   // it is the best replica of a failed primary, but has only loaded its files
-	DiskHangs              bool
-	Starved                bool // its cluster timers run late
-	NodesConfError         string
-	NoFailover             bool // cluster-replica-no-failover
-	Voters                 int  // the fixed voters, or else the primaries with slots; 0 outside a cluster
-	FixedVoters            bool
-	Witness                bool
-	Spare                  bool // a primary to which the autopilot has given no slots
-	Autopilot              Autopilot
-	Shared                 Shared
-	Standby                Standby
-	Tenants                Tenants
-	Archive                Archive
-	Retained               Retained
-	FullSync               FullSync
-	Expiration             Expiration
-	Compression            compression.Status
-	Search                 Search
-	Certificate            Certificate
-	Layout                 *Layout // of the cluster; may be nil
-	Unlinked, OpenSlots    int     // nodes that it suspects; slots that are migrating or importing
-	MovingKeys, BusExposed bool    // a MIGRATE is running; only the bus lacks authentication
-	OtherPinning           string  // a member that has another cluster-pinned-from
-	Directory              Directory
-	PrimaryWentBack        bool // its primary has restarted with an older state
-	CannotVote             bool // it is a voter that has lost its state or cannot write to its disk
+	Stall                string // why it cannot execute commands
+	Loading, Recovering  bool
+	ScriptBusy           bool
+	FunctionBusy         bool // the busy script is known to be a function
+	Paused, ShuttingDown bool
+	Clients, MaxClients  int64
+	Memory, MaxMemory    int64 // the bytes that count toward the limit, and the limit
+	CanEvict             bool  // the policy allows it, and there are such keys
+	CanCompress          bool  // value-compression may still make room
+	TooFewReplicas       bool  // for min-replicas-to-write
+	GoodReplicas         int64 // those that count for it
+	RDBFailed            bool
+	AOFError             string
+	AOFRewriteFailed     bool
+	AOFBehind            bool // writes wait for the AOF
+	RefusesOwnMasterauth bool // a node with its users would not accept it as a replica
+	Replica              bool
+	Link                 Link       // of a replica
+	Followers            []Follower // the replicas that are online
+	RefusedReplica       string     // why it refuses a replica that lacks a data type
+	Synchronous          bool       // the shard has cluster-durability sync
+	InSync               bool
+	InSyncReplicas       int
+	WaitsFor             string // what synchronous replication waits for
+	Down                 string // why cluster_state is fail
+	Uncovered            int    // the slots that nobody serves although it is ok
+	ProxyUnreachable     string // the node to which the proxy cannot open a link, and why
+	Rival                string // a replica whose data this restarted primary cannot compare with its own
+	RecoveryWaitsFor     string // what this restarted primary waits for
+	AwaitsPrimary        bool   // it is the best replica of a failed primary, but has only loaded its files
+	DiskHangs            bool
+	Starved              bool // its cluster timers run late
+	NodesConfError       string
+	NoFailover           bool // cluster-replica-no-failover
+	Voters               int  // the fixed voters, or else the primaries with slots; 0 outside a cluster
+	FixedVoters          bool
+	Witness              bool
+	Spare                bool // a primary to which the autopilot has given no slots
+	Autopilot            Autopilot
+	Shared               Shared
+	Standby              Standby
+	Tenants              Tenants
+	Archive              Archive
+	Retained             Retained
+	FullSync             FullSync
+	Expiration           Expiration
+	Compression          compression.Status
+	Search               Search
+	Certificate          Certificate
+	Layout               *Layout // of the cluster; may be nil
+	Unlinked, OpenSlots  int     // nodes that it suspects; slots that are migrating or importing
+	MovingKeys           bool    // a MIGRATE is running
+	OtherPinning         string  // a member that has another cluster-pinned-from
+	Directory            Directory
+	PrimaryWentBack      bool // its primary has restarted with an older state
+	CannotVote           bool // it is a voter that has lost its state or cannot write to its disk
 }
 
 // Link is a replica's connection to its primary.

@@ -282,9 +282,6 @@ func (f *Facts) judgeCluster(l *findings) {
 	case f.OpenSlots > 0:
 		l.add(OpenSlots, "", "has slots that are migrating or importing. If no migration is running, repair them with clusternode cluster fix.")
 	}
-	if f.BusExposed {
-		l.add(OpenBus, "", "needs a password from clients, but not on the cluster bus. Set cluster-secret or tls-cluster on every node.")
-	}
 }
 
 // NoMemoryAdvice is for a replica whose memory is too small for the data of its primary.

@@ -60,7 +60,6 @@ var examples = map[Kind]Facts{
 	BusLinkDown:      {Unlinked: 1},
 	OpenSlots:        {OpenSlots: 1},
 	Resharding:       {OpenSlots: 1, MovingKeys: true},
-	OpenBus:          {BusExposed: true},
 	PinningDiffers:   {OtherPinning: "id"},
 	VoterUnreachable: {Layout: layoutOf("p* r*:p w*-")},
 	VoterAbstains:    {Layout: layoutOf("p* r*:p w*!")},
