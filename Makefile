@@ -85,7 +85,7 @@ helm: ## lint and render the Helm chart
 kubernetes: ## test the Helm chart on real pods, in a private Kubernetes; needs root and cgroup v1
 	.ci/kubernetes
 
-compat: ## test the Go API, files and rolling upgrade against the supported releases
+compat: ## test the files of every release, and the rolling upgrade from the last one
 	ORACLES=$${ORACLES:-$$(.ci/oracles "$${TMPDIR:-/tmp}/clusternode-oracles" | tail -n 1)} .ci/release
 
 bench: ## compare speed and memory use with Redis 8.8 and Valkey 9.1; accepts BENCHFLAGS

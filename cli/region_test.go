@@ -24,14 +24,3 @@ func TestRegionUsage(t *testing.T) {
 		require.Contains(t, got.err, want, line)
 	}
 }
-
-func TestRegionNamesOlderNodes(t *testing.T) {
-	m := newMockCluster(t)
-	m.intercept(func(command string) string {
-		return map[string]string{"CLUSTER REGION": "-ERR unknown subcommand 'REGION'. Try CLUSTER HELP.\r\n"}[command]
-	})
-	got := run(t, "region", m.addrs[0], "switch", "west", "--yes")
-	require.Equal(t, exitProblems, got.status, got)
-	require.Contains(t, got.err, m.addrs[0])
-	require.Contains(t, got.err, "Upgrade")
-}

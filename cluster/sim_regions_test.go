@@ -286,36 +286,6 @@ func TestSimulationStandbyRescue(t *testing.T) {
 	})
 }
 
-// TestSimulationRegionsWaitForOlderRelease: the first switch starts the mode in a running cluster, unless a node lacks it.
-func TestSimulationRegionsWaitForOlderRelease(t *testing.T) {
-	t.Parallel()
-	s := shardPair.build(t, 1, 3, true)
-	configure := func(n *simNode, name string) {
-		s.places[n.i].region, n.cfg.Region = name, name
-		s.call(n, func(m *Machine) { m.Configure(s.now, n.cfg) })
-	}
-	require.ErrorContains(t, s.changeRegions(s.nodes[0], region.Switch, west), "No node has a region")
-	for _, n := range s.nodes[1:] {
-		configure(n, []string{east, west}[min(n.i/4, 1)])
-	}
-	s.run(time.Second)
-	require.ErrorContains(t, s.changeRegions(s.nodes[1], region.Switch, west), s.nodes[0].id()+" (10.0.0.1:7000) to have a region")
-	configure(s.nodes[0], east)
-	s.call(s.nodes[3], func(m *Machine) {
-		m.self.rec.Capabilities &^= CapRegions
-		m.dirty.record = true
-	})
-	s.run(time.Second)
-	require.ErrorContains(t, s.changeRegions(s.nodes[1], region.Switch, west), s.nodes[3].id()+" (10.0.0.4:7000) to support regions")
-	require.Contains(t, string(s.nodes[1].disk), " node-format 2 ")
-	configure(s.nodes[3], east)
-	s.run(time.Second)
-	s.must(s.changeRegions(s.nodes[1], region.Switch, west))
-	s.until(30*time.Second, "the switch", func() bool { return !s.anyRunning(func(m *Machine) bool { return m.doc.regions.Switching() }) })
-	s.awaitInSync()
-	require.False(t, s.anyRunning(func(m *Machine) bool { return m.cfg.Region == east && (m.self.owner() || m.doc.votes(m.ID())) }))
-}
-
 // A link may come up after the record of a restarted node, and nothing else has to change afterwards.
 func TestRegionStatusFollowsLinks(t *testing.T) {
 	s := newRegionSim(t, 1, false)

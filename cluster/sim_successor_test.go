@@ -228,19 +228,6 @@ func TestPrimaryWithAHungDiskDoesNotStepDownForOlderData(t *testing.T) {
 	o.expectServer(second)
 }
 
-func TestOlderReleasesGetNoFitness(t *testing.T) {
-	self, peer := newNode("a"), newNode("b")
-	self.copy.fitness = fitness{busy: true}
-	for capabilities, want := range map[Capabilities]bool{ownCapabilities: true, ownCapabilities &^ capFitness: false} {
-		var flags copyFlags
-		peer.rec.Capabilities = capabilities
-		flags.addFor(peer, Boot{Counter: 9}, self, &Data{})
-		require.Zero(t, flags, "the record describes another process")
-		flags.addFor(peer, peer.rec.Version.Boot, self, &Data{})
-		require.Equal(t, want, flags.busy)
-	}
-}
-
 // newStandbyTie returns idle regions, and the standbys of the first shard by ascending ID.
 func newStandbyTie(t *testing.T) (o *outage, first, second *simNode) {
 	o = outageOf(newRegionSim(t, 1, false), false)

@@ -117,7 +117,6 @@ type simPlace struct {
 	region  string
 	machine string
 	witness bool
-	old     bool    // it announces no support for fixed voters
 	fast    float64 // by which share its clock runs faster than the simulation's
 }
 
@@ -237,9 +236,6 @@ func (s *sim) start(i int) {
 		n.cfg.Autopilot.Machine = s.placeOf(n).machine
 	}
 	n.m = New(n.cfg, saved, s.clock(n), s.rand.Uint64())
-	if s.placeOf(n).old {
-		n.m.self.rec.Capabilities &^= CapVoters
-	}
 	n.life++
 	n.peers, n.held = nil, 0
 	if n.disk == nil {

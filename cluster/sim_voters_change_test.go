@@ -159,26 +159,6 @@ func TestSimulationNoticesMissingCopy(t *testing.T) {
 	}
 }
 
-// TestSimulationOldRelease: an older release keeps the mode from starting, and cannot join once it has.
-func TestSimulationOldRelease(t *testing.T) {
-	eachSeed(t, func(t *testing.T, seed uint64) {
-		s := shardPair.build(t, seed, 0, false)
-		s.places = append(s.places, simPlace{old: true})
-		old := s.nodes[s.add()]
-		s.after(time.Duration(s.rand.IntN(150))*time.Millisecond, func() { s.meet(old.i, s.rand.IntN(old.i)) })
-		s.runUpTo(100 * time.Millisecond)
-		err := s.complete(s.nodes[0], func(m *Machine) error { return m.SetVoters(s.now, 3) })
-		s.run(3 * time.Second)
-		if joined := s.nodes[0].m.nodes[old.id()] != nil; joined {
-			require.ErrorContains(t, err, old.id())
-			s.awaitVoters(0)
-		} else {
-			require.NoError(t, err)
-			require.Len(t, old.m.order, 1)
-		}
-	})
-}
-
 // TestSimulationEmptyVoter: a voter returns with an empty disk and a new ID, and gets the vote of its former self.
 func TestSimulationEmptyVoter(t *testing.T) {
 	eachSeed(t, func(t *testing.T, seed uint64) {

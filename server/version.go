@@ -1,4 +1,4 @@
 package server
 
 // Version is the release of this project.
-const Version = "0.6.0"
+const Version = "0.7.0"

@@ -135,35 +135,3 @@ func TestReleasedClusterCommandLines(t *testing.T) {
 		require.Equal(t, 4, strings.Count(out, word), out)
 	}
 }
-
-// Released completion scripts run "completion words" and read one candidate per line, up to a tab.
-// Later versions may offer more candidates.
-func TestReleasedCompletionScripts(t *testing.T) {
-	testrun.Tier2(t)
-	for line, want := range map[string]string{
-		"cl":                        "cluster",
-		"--port 6379 --maxmemory-p": "--maxmemory-policy",
-		"--port ":                   "",
-		"cluster re":                "reshard rebalance restore restart",
-		"cluster -a secret cr":      "create",
-		"cluster backup 7000 --to":  "--to",
-		"cluster backup --to ":      "",
-		"local --pri":               "--primaries",
-		"check-aof --fix --t":       "--truncate-to-timestamp",
-		"check-rdb ":                "",
-		"completion ":               "bash fish zsh",
-	} {
-		status, out := run(t, append([]string{"completion", "words"}, strings.Split(line, " ")...)...)
-		require.Zero(t, status, line)
-		var words []string
-		for candidate := range strings.Lines(out) {
-			word, _, _ := strings.Cut(strings.TrimSpace(candidate), "\t")
-			require.True(t, strings.HasPrefix(word, line[strings.LastIndexByte(line, ' ')+1:]), "%s: %s", line, word)
-			words = append(words, word)
-		}
-		require.Subset(t, words, strings.Fields(want), line)
-		if want == "" {
-			require.Empty(t, words, line)
-		}
-	}
-}

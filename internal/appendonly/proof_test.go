@@ -311,3 +311,17 @@ func FuzzProofRecord(f *testing.F) {
 		}
 	})
 }
+
+// A copied proof is void, so the released directories load without theirs.
+func TestReleasedProofsParse(t *testing.T) {
+	paths, err := filepath.Glob("../../testdata/release/*/cluster-sync-aof/*/appendonlydir/*.proof")
+	require.NoError(t, err)
+	require.NotEmpty(t, paths)
+	for _, path := range paths {
+		content, err := os.ReadFile(path)
+		require.NoError(t, err)
+		r, ok := parseProofRecord(content)
+		require.True(t, ok, path)
+		require.Equal(t, content, r.encode())
+	}
+}

@@ -38,15 +38,6 @@ func TestSubscriberFollowsItsSlot(t *testing.T) {
 	})
 }
 
-func TestSubscriberIsClosedWhenItsSlotMovesToAnOlderRelease(t *testing.T) {
-	play(t, func(s *scene) {
-		s.subscribeShard()
-		s.assign(bMovedToC)
-		s.accept("c").getsStep("expect").sends("-ERR unknown command", "@=0")
-		s.client.isClosed()
-	})
-}
-
 func TestReplayLogRefusesAnIncompleteHistory(t *testing.T) {
 	play(t, func(s *scene) {
 		var log ReplayLog

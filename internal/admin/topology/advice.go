@@ -396,19 +396,23 @@ func (v *View) needsNewVoter(n *Node) bool {
 	return s.Fixed() && s.Votes(n.ID) && !slices.ContainsFunc(v.Alive(), func(other *Node) bool { return !s.Votes(other.ID) && !other.Standby })
 }
 
-// SameBus fails if clusternode nodes are mixed with Redis or Valkey nodes. Nodes that refuse INFO are not judged.
+// SameBus fails if clusternode nodes are mixed with Redis or Valkey nodes, or with releases that they refuse.
+// Nodes that refuse INFO are not judged.
 func SameBus(nodes []*Node) error {
 	var ours, others []*Node
+	builds := map[*Node]Build{}
 	for _, n := range nodes {
-		switch info, _ := n.Conn.Text("INFO", "server"); {
-		case client.InfoField(info, "clusternode_version") != "":
+		info, _ := n.Conn.Text("INFO", "server")
+		builds[n] = buildOf(info)
+		switch builds[n].Server {
+		case "clusternode":
 			ours = append(ours, n)
-		case client.InfoField(info, "redis_version") != "":
+		case "redis", "valkey":
 			others = append(others, n)
 		}
 	}
 	if len(ours) == 0 || len(others) == 0 {
-		return nil
+		return mixesReleases(nodes, builds)
 	}
 	return fmt.Errorf("%s runs clusternode and %s runs Redis or Valkey. They cannot be in one cluster, because their cluster bus protocols differ. "+
 		"Nothing was changed. To migrate, use clusternode cluster sync, or replace the binaries of all nodes at once (see docs/data/migrating.md)",

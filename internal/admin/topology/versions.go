@@ -2,6 +2,8 @@ package topology
 
 import (
 	"cmp"
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -55,5 +57,30 @@ func (v *View) DescribeBuilds() (lines []string) {
 		}
 		lines = append(lines, b.String()+" runs on "+strings.Join(addrs[b], " ")+".")
 	}
+	if err := mixesReleases(v.Nodes, v.Builds); err != nil {
+		lines = append(lines, err.Error()+".")
+	}
 	return lines
+}
+
+var before060, upTo060 = regexp.MustCompile(`^0\.[1-5]\.`), regexp.MustCompile(`^0\.[1-6]\.`)
+
+// mixesReleases fails if some of the nodes refuse others for their release.
+func mixesReleases(nodes []*Node, builds map[*Node]Build) error {
+	var refused, refusing *Node
+	for _, n := range nodes {
+		switch b := builds[n]; {
+		case b.Server != "clusternode":
+		case before060.MatchString(b.Version):
+			refused = n
+		case !upTo060.MatchString(b.Version):
+			refusing = n
+		}
+	}
+	if refused == nil || refusing == nil {
+		return nil
+	}
+	return fmt.Errorf("%s runs %s, which cannot be in one cluster with %s on %s. "+
+		"Upgrade all nodes to 0.6.0 first, or stop all nodes and start them with the new release",
+		refused.Addr, builds[refused].Version, builds[refusing].Version, refusing.Addr)
 }

@@ -5,9 +5,6 @@
 // A command that needs connections or another service has its row in a family, but gets its handler in
 // server/commands.go.
 //
-// Package command exports many types of this package, so their exported fields and methods are frozen. Add a
-// function that takes the Ctx, and not a method.
-//
 // # Terms
 //
 //   - Spec: the declaration of a command or subcommand, with its name, arity, flags, ACL

@@ -164,9 +164,6 @@ func importBan(pkgPath, im string) string {
 	if isTool(below) && !slices.Contains(toolUsers, pkgPath) {
 		return "it is for tests and measurements"
 	}
-	if below == "command" {
-		return "it is the released API; import internal/command/core or a family"
-	}
 	if isFamily(pkgPath) && isFamily(below) && familyImports[path.Base(pkgPath)] != path.Base(below) {
 		return "a family imports no other; move what they share to internal/command/core"
 	}

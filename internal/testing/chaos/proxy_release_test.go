@@ -5,7 +5,6 @@ package chaos
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
@@ -16,13 +15,18 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// startMixedProxies starts a cluster in which a primary, and the replica of another one, run release 0.3.0, which has no
-// links. The load has clients on all nodes, so each release is a proxy and an owner for the other.
-func startMixedProxies(t *testing.T, timeout time.Duration) *Cluster {
-	t.Parallel()
+// lastRelease is the binary of 0.6.0.
+func lastRelease(t *testing.T) testserver.Binary {
 	dir := os.Getenv("RELEASES")
 	require.NotEmpty(t, dir, "run .ci/release, which builds the released servers and sets RELEASES")
-	old := testserver.Binary{Name: "9836570", Path: filepath.Join(dir, "9836570", "clusternode")}
+	return testserver.Binary{Name: "592563f", Path: filepath.Join(dir, "592563f", "clusternode")}
+}
+
+// startMixedProxies starts a cluster in which a primary, and the replica of another one, run the last release. The load
+// has clients on all nodes, so each release is a proxy and an owner for the other.
+func startMixedProxies(t *testing.T, timeout time.Duration) *Cluster {
+	t.Parallel()
+	old := lastRelease(t)
 	current, err := testserver.Ours()
 	require.NoError(t, err)
 	c := Start(t, Plan{
@@ -60,36 +64,4 @@ func TestMixedProxyFaults(t *testing.T) {
 		}})
 		require.Empty(t, l.problems)
 	}
-}
-
-// TestMixedProxyClients checks that PUBSUB and CLIENT include the clients of an old node, or say that they cannot.
-func TestMixedProxyClients(t *testing.T) {
-	c := startMixedProxies(t, 10*time.Second)
-	old, current := c.Nodes[0], c.Nodes[2]
-	connect := func(n *Node) (do func(command string) reply) {
-		conn, err := testserver.Dial(n.ProxyAddr())
-		require.NoError(t, err)
-		t.Cleanup(func() { conn.Close() })
-		return func(command string) reply {
-			v, err := conn.Do(strings.Fields(command)...)
-			require.NoError(t, err, command)
-			return v
-		}
-	}
-	admin, onOld, onCurrent := connect(current), connect(old), connect(current)
-	id := onCurrent("CLIENT ID").Str
-	for _, do := range []func(string) reply{onOld, onCurrent} {
-		do("CLIENT SETNAME app")
-		do("DBSIZE") // opens backends
-		do("SUBSCRIBE news")
-	}
-	require.Equal(t, `*[$"news" :2]`, admin("PUBSUB NUMSUB news").String())
-	require.Regexp(t, `^id=`+id+` .*\nid=0 .*\n$`, admin("CLIENT LIST NAME app").Str)
-	onOld("PSUBSCRIBE n*")
-	require.Equal(t, "1", admin("PUBSUB NUMPAT").Str)
-	onCurrent("PSUBSCRIBE n*")
-	for _, command := range []string{"PUBSUB NUMPAT", "CLIENT KILL NAME app", "CLIENT KILL ID 1", "CLIENT UNBLOCK " + id} {
-		require.Contains(t, admin(command).Str, "Upgrade it", command)
-	}
-	require.Equal(t, "1", admin("CLIENT KILL ID "+id).Str)
 }

@@ -1,4 +1,4 @@
-//go:build oracle || release
+//go:build oracle
 
 package compat
 

@@ -5,7 +5,7 @@
 // nodes-* directories, and bus_test.go checks the bytes of the cluster bus. These tests need only Go.
 //
 // Tests with the build tag "release" also need the released servers in $RELEASES, which .ci/release builds from the Git
-// history. They run rolling upgrades, load current files with the released servers, and record the files of a new release:
+// history. They run rolling upgrades from the last release, load current files with it, and record its files:
 //
 //	RECORD=COMMIT .ci/release -run TestRecord
 //

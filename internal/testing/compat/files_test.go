@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
 )
@@ -34,7 +35,7 @@ var loaders = map[string]func(t *testing.T, bin testserver.Binary, dir, want str
 	"piloted": loadPiloted, "sharedbackup": loadSharedBackup,
 	"indexes": loadIndexes, "tenants": loadTenants, "tenantbackup": loadTenantBackup, "archive": loadArchive,
 	"segments": loadSegments, "flush": loadFlush, "retained": loadRetained, "init": loadInit,
-	"regions": loadRegions, "regionarchive": loadRegionArchive,
+	"regions": loadRegions, "regionarchive": loadRegionArchive, "importlog": loadImportLog, "json": loadJSON,
 }
 
 var leadingLetters = regexp.MustCompile(`^[a-z]+`)
@@ -108,4 +109,24 @@ func loadBackup(t *testing.T, bin testserver.Binary, dir, want string) {
 	nodes := testserver.StartCluster(t, bin, 2, args...)
 	admin(t, bin, "restore", nodes[0].Addr, "--from", dir, "--yes")
 	require.Equal(t, want, content(t, nodes...))
+}
+
+// importLogArgs give a node save rules and no AOF, so that it writes an import log.
+var importLogArgs = []string{"--cluster-enabled", "yes", "--save", "3600 1", "--appendonly", "no"}
+
+// loadImportLog starts the target of a slot migration, which has the imported keys only in its import log.
+func loadImportLog(t *testing.T, bin testserver.Binary, dir, want string) {
+	s := testserver.Start(t, bin, testserver.Options{Dir: dir, Args: importLogArgs})
+	poll.Contains(t, "cluster_state:ok", func() string { return do(t, s, "CLUSTER", "INFO").Str }, "the cluster")
+	require.Equal(t, want, content(t, s))
+}
+
+// loadJSON replays an AOF with the JSON writes of package jsoncases. Release 0.3.0 wrote it, whose clients got other
+// results for some of them. want has a key and its document on each line.
+func loadJSON(t *testing.T, bin testserver.Binary, dir, want string) {
+	c := dial(t, testserver.Start(t, bin, testserver.Options{Dir: dir, Args: []string{"--appendonly", "yes"}}))
+	for line := range strings.Lines(want) {
+		key, document, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
+		require.Equal(t, document, c.do("JSON.GET", key).Str, key)
+	}
 }

@@ -58,19 +58,17 @@ func recordSegments(t *testing.T, bin testserver.Binary, dir string) {
 }
 
 // recordIndexes records a standalone server with an index and its graph file.
-func recordIndexes(t *testing.T, bin testserver.Binary, dir string, r release) {
+func recordIndexes(t *testing.T, bin testserver.Binary, dir string) {
 	s := testserver.Start(t, bin, testserver.Options{Args: append(indexArgs(dir), "--save", "3600 1")})
 	dial(t, s).fillIndex()
-	if r.hasRegions() {
-		dial(t, s).fillExtendedIndex()
-	}
+	dial(t, s).fillExtendedIndex()
 	writeFile(t, dir+".txt", searchResults(t, s))
 	require.NoError(t, s.Stop(deadline))
 	copyNodeFiles(t, s, dir)
 }
 
 // recordTenants records a backup and the directories of a cluster with an index, a pinned tenant and a sharded tenant.
-func recordTenants(t *testing.T, bin testserver.Binary, dir string, r release) {
+func recordTenants(t *testing.T, bin testserver.Binary, dir string) {
 	nodes := startPiloted(t, bin, "", freePorts(t, len(pilotedNodes)), "--appendonly", "yes")
 	primary := awaitGoal(t, nodes, 1)[0]
 	c := dial(t, primary)
@@ -79,11 +77,9 @@ func recordTenants(t *testing.T, bin testserver.Binary, dir string, r release) {
 		admin(t, bin, "tenant", primary.Addr, "add", "cache", "--sharded", "-a", "admin")
 		admin(t, bin, "tenant", primary.Addr, "add", "jobs", "--maxmemory", "5mb", "-a", "admin")
 	})
-	if r.hasRegions() {
-		c.fillExtendedIndex()
-		library := "#!lua name=own\nredis.register_function('f', function() end)"
-		c.do("CLUSTER", "TENANT", "SETFUNCTIONS", "jobs", library)
-	}
+	c.fillExtendedIndex()
+	library := "#!lua name=own\nredis.register_function('f', function() end)"
+	c.do("CLUSTER", "TENANT", "SETFUNCTIONS", "jobs", library)
 	for _, tenant := range c.do("CLUSTER", "TENANT", "LIST").Elems {
 		c.do("SELECT", c.tenantDatabase(tenant))
 		c.do("SET", "owner", tenantField(tenant, "name"))

@@ -63,7 +63,7 @@ func copyConfig(t *testing.T, s *testserver.Server, name, dir string) {
 }
 
 // recordConfig records the files that ACL SAVE and CONFIG REWRITE write.
-func recordConfig(t *testing.T, bin testserver.Binary, dir string, r release) {
+func recordConfig(t *testing.T, bin testserver.Binary, dir string) {
 	work := t.TempDir()
 	writeFile(t, filepath.Join(work, "redis.conf"), "")
 	writeFile(t, filepath.Join(work, "users.acl"), "")
@@ -75,9 +75,7 @@ func recordConfig(t *testing.T, bin testserver.Binary, dir string, r release) {
 	do(t, s, "CONFIG", "REWRITE")
 	writeFile(t, dir+".txt", settings(t, s))
 	copyFile(t, s, "users.acl", dir)
-	if r.hasRegions() {
-		copyFile(t, s, "users.acl.checksum", dir)
-	}
+	copyFile(t, s, "users.acl.checksum", dir)
 	copyConfig(t, s, "redis.conf", dir)
 }
 
@@ -100,4 +98,24 @@ func recordSentinel(t *testing.T, bin testserver.Binary, dir string) {
 	do(t, s, "SENTINEL", "FLUSHCONFIG")
 	writeFile(t, dir+".txt", sentinelState(t, s))
 	copyConfig(t, s, "sentinel.conf", dir)
+}
+
+// recordImportLog records a node that has imported all slots, and crashes before it has saved their keys.
+func recordImportLog(t *testing.T, bin testserver.Binary, dir string) {
+	source := testserver.StartCluster(t, bin, 1, "--cluster-allow-replica-migration", "no")[0]
+	target := testserver.StartNodes(t, bin, 1, importLogArgs...)[0]
+	admin(t, bin, "add-node", target.Addr, source.Addr)
+	c := dial(t, source)
+	c.fill("{b}")
+	c.fillFieldTTLs("{a}")
+	c.do("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", "0", "16383", "NODE", nodeID(t, target))
+	poll.NoError(t, func() error {
+		_, err := target.Do("SET", "after", "the import")
+		return err
+	}, "the slot migration")
+	do(t, target, "CLUSTER", "SAVECONFIG")
+	writeFile(t, dir+".txt", content(t, target))
+	target.Crash()
+	copyNodeFiles(t, target, dir)
+	require.DirExists(t, filepath.Join(dir, "dump.rdb.import-log"))
 }

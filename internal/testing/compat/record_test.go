@@ -17,64 +17,53 @@ import (
 	"clusternode/internal/testing/testserver"
 )
 
-// TestRecord has each release write its files and the current server load them. With $RECORD, the abbreviated commit of a
-// release, that release's files are kept in testdata/release.
+// TestRecord has the last release write its files and the current server load them. With $RECORD, the abbreviated
+// commit of that release, its files are kept in testdata/release.
 func TestRecord(t *testing.T) {
 	testrun.Tier3(t)
-	forEachRelease(t, func(t *testing.T, r release) {
-		root := t.TempDir()
-		if os.Getenv("RECORD") == string(r) {
-			root = filepath.Join("../../../testdata/release", string(r))
-			require.NoError(t, os.Mkdir(root, 0o755))
-			recordNodesConf(t, r.binary(t), root)
-			recordBus(t, r, root)
-			if r.piloted() {
-				recordJournal(t, r.binary(t), filepath.Join(root, "nodes-journal"))
-				recordJournal(t, r.binary(t), filepath.Join(root, "nodes-journal-pinned"))
-			}
-		}
-		recordDataFiles(t, r.binary(t), root, r)
-		loadDataFiles(t, current(t), root)
-	})
+	t.Parallel()
+	bin, root := lastRelease.binary(t), t.TempDir()
+	if os.Getenv("RECORD") == string(lastRelease) {
+		root = filepath.Join("../../../testdata/release", string(lastRelease))
+		require.NoError(t, os.Mkdir(root, 0o755))
+		recordNodesConf(t, bin, root)
+		recordBus(t, lastRelease, root)
+		recordJournal(t, bin, filepath.Join(root, "nodes-journal"))
+		recordJournal(t, bin, filepath.Join(root, "nodes-journal-pinned"))
+	}
+	recordDataFiles(t, bin, root)
+	loadDataFiles(t, current(t), root)
 }
 
 func TestReleaseLoadsCurrentFiles(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, r release) {
-		root := t.TempDir()
-		recordDataFiles(t, current(t), root, r)
-		loadDataFiles(t, r.binary(t), root)
-	})
+	t.Parallel()
+	root := t.TempDir()
+	recordDataFiles(t, current(t), root)
+	loadDataFiles(t, lastRelease.binary(t), root)
 }
 
-// recordDataFiles writes one directory of each kind. It uses only the features of r.
-func recordDataFiles(t *testing.T, bin testserver.Binary, root string, r release) {
-	recordRDBs(t, bin, root, r)
-	recordAOF(t, bin, filepath.Join(root, "aof"), "yes", r)
-	recordAOF(t, bin, filepath.Join(root, "aof-no-preamble"), "no", r)
-	recordBackup(t, bin, filepath.Join(root, "backup"), r)
-	if r.extended() {
-		recordCluster(t, bin, filepath.Join(root, "cluster-async-rdb"))
-		recordCluster(t, bin, filepath.Join(root, "cluster-sync-aof"))
-		recordConfig(t, bin, filepath.Join(root, "config"), r)
-		recordSentinel(t, bin, filepath.Join(root, "sentinel"))
-	}
-	if r.piloted() {
-		recordPiloted(t, bin, filepath.Join(root, "piloted"))
-		recordPiloted(t, bin, filepath.Join(root, "piloted-pinned"))
-	}
-	if r.hasTenants() {
-		recordIndexes(t, bin, filepath.Join(root, "indexes-rdb"), r)
-		recordIndexes(t, bin, filepath.Join(root, "indexes-aof"), r)
-		recordTenants(t, bin, filepath.Join(root, "tenants"), r)
-		recordArchive(t, bin, filepath.Join(root, "archive"))
-	}
-	if r.hasRegions() {
-		recordSegments(t, bin, filepath.Join(root, "segments"))
-		recordFlush(t, bin, filepath.Join(root, "flush"))
-		recordRetained(t, bin, filepath.Join(root, "retained"))
-		recordRegions(t, bin, filepath.Join(root, "regions"))
-		recordInit(t, bin, filepath.Join(root, "init"))
-	}
+// recordDataFiles writes one directory of each kind. It uses only the features of the last release.
+func recordDataFiles(t *testing.T, bin testserver.Binary, root string) {
+	recordRDBs(t, bin, root)
+	recordAOF(t, bin, filepath.Join(root, "aof"), "yes")
+	recordAOF(t, bin, filepath.Join(root, "aof-no-preamble"), "no")
+	recordBackup(t, bin, filepath.Join(root, "backup"))
+	recordCluster(t, bin, filepath.Join(root, "cluster-async-rdb"))
+	recordCluster(t, bin, filepath.Join(root, "cluster-sync-aof"))
+	recordConfig(t, bin, filepath.Join(root, "config"))
+	recordSentinel(t, bin, filepath.Join(root, "sentinel"))
+	recordPiloted(t, bin, filepath.Join(root, "piloted"))
+	recordPiloted(t, bin, filepath.Join(root, "piloted-pinned"))
+	recordIndexes(t, bin, filepath.Join(root, "indexes-rdb"))
+	recordIndexes(t, bin, filepath.Join(root, "indexes-aof"))
+	recordTenants(t, bin, filepath.Join(root, "tenants"))
+	recordArchive(t, bin, filepath.Join(root, "archive"))
+	recordSegments(t, bin, filepath.Join(root, "segments"))
+	recordFlush(t, bin, filepath.Join(root, "flush"))
+	recordRetained(t, bin, filepath.Join(root, "retained"))
+	recordRegions(t, bin, filepath.Join(root, "regions"))
+	recordInit(t, bin, filepath.Join(root, "init"))
+	recordImportLog(t, bin, filepath.Join(root, "importlog"))
 }
 
 // recordBus copies the release's golden files, which its own tests compared with what it sends and parses.
@@ -94,7 +83,7 @@ func copyFile(t *testing.T, s *testserver.Server, name, dir string) string {
 	return string(data)
 }
 
-func recordRDBs(t *testing.T, bin testserver.Binary, root string, r release) {
+func recordRDBs(t *testing.T, bin testserver.Binary, root string) {
 	s := testserver.Start(t, bin, testserver.Options{Args: []string{"--rdb-version", "10", "--enable-debug-command", "yes"}})
 	c := dial(t, s)
 	save := func(version string) {
@@ -107,9 +96,7 @@ func recordRDBs(t *testing.T, bin testserver.Binary, root string, r release) {
 	c.do("SELECT", "15")
 	c.do("PFADD", "hll:dense", "a", "b")
 	c.do("PFDEBUG", "TODENSE", "hll:dense")
-	if r.extended() {
-		c.loadLibrary("saved")
-	}
+	c.loadLibrary("saved")
 	save("10")
 	// The eviction policies add an idle time or an access frequency to each key.
 	c.do("CONFIG", "SET", "rdb-version", "11", "maxmemory-policy", "allkeys-lru")
@@ -117,23 +104,17 @@ func recordRDBs(t *testing.T, bin testserver.Binary, root string, r release) {
 	c.do("CONFIG", "SET", "maxmemory-policy", "allkeys-lfu")
 	c.fillFieldTTLs("")
 	save("12")
-	if r.extended() {
-		c.do("CONFIG", "SET", "rdb-version", "80")
-		save("80")
-		c.do("CONFIG", "SET", "rdb-version", "11")
-		c.fillExtendedStream("")
-		if r.piloted() {
-			c.fillNewTypes("")
-		}
-		if r.hasTenants() {
-			c.fillSketches("")
-		}
-		save("14")
-	}
+	c.do("CONFIG", "SET", "rdb-version", "80")
+	save("80")
+	c.do("CONFIG", "SET", "rdb-version", "11")
+	c.fillExtendedStream("")
+	c.fillNewTypes("")
+	c.fillSketches("")
+	save("14")
 }
 
 // recordAOF writes the data set into both the base file and the incremental file.
-func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string, r release) {
+func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string) {
 	s := testserver.Start(t, bin, testserver.Options{Args: []string{"--appendonly", "yes", "--aof-use-rdb-preamble", preamble, "--aof-timestamp-enabled", "yes"}})
 	c := dial(t, s)
 	idle := func() bool {
@@ -141,17 +122,11 @@ func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string, r rele
 	}
 	c.fill("base:")
 	c.fillFieldTTLs("base:")
-	if r.extended() {
-		c.fillExtendedStream("base:")
-		c.loadLibrary("base")
-		c.loadLibrary("deleted")
-	}
-	if r.piloted() {
-		c.fillNewTypes("base:")
-	}
-	if r.hasTenants() {
-		c.fillSketches("base:")
-	}
+	c.fillExtendedStream("base:")
+	c.loadLibrary("base")
+	c.loadLibrary("deleted")
+	c.fillNewTypes("base:")
+	c.fillSketches("base:")
 	poll.Until(t, idle, "the first base file")
 	c.do("BGREWRITEAOF")
 	poll.Until(t, idle, "the AOF rewrite")
@@ -160,37 +135,26 @@ func recordAOF(t *testing.T, bin testserver.Binary, dir, preamble string, r rele
 	c.do("SELECT", "3")
 	c.fill("incr:")
 	c.fillFieldTTLs("incr:")
-	if r.extended() {
-		c.fillExtendedStream("incr:")
-		c.loadLibrary("incr")
-		c.do("FUNCTION", "DELETE", "deleted")
-	}
-	if r.piloted() {
-		c.fillNewTypes("incr:")
-	}
-	if r.hasTenants() {
-		c.fillSketches("incr:")
-	}
+	c.fillExtendedStream("incr:")
+	c.loadLibrary("incr")
+	c.do("FUNCTION", "DELETE", "deleted")
+	c.fillNewTypes("incr:")
+	c.fillSketches("incr:")
 	writeFile(t, dir+".txt", content(t, s))
 	require.NoError(t, s.Stop(deadline))
 	require.NoError(t, os.CopyFS(filepath.Join(dir, "appendonlydir"), os.DirFS(filepath.Join(s.Dir, "appendonlydir"))))
 }
 
 // recordBackup backs up three shards, of which the second is empty.
-func recordBackup(t *testing.T, bin testserver.Binary, dir string, r release) {
-	args := []string{"--cluster-node-timeout", "15000", "--repl-diskless-sync-delay", "0"}
-	if r.extended() {
-		args = append(args, "--cluster-databases", "4")
-	}
+func recordBackup(t *testing.T, bin testserver.Binary, dir string) {
+	args := []string{"--cluster-node-timeout", "15000", "--repl-diskless-sync-delay", "0", "--cluster-databases", "4"}
 	nodes := testserver.StartCluster(t, bin, 3, args...)
-	if r.extended() {
-		for _, s := range nodes {
-			dial(t, s).loadLibrary("everywhere")
-		}
-		c := dial(t, nodes[0])
-		c.do("SELECT", "3")
-		c.fillExtendedStream("{b}")
+	for _, s := range nodes {
+		dial(t, s).loadLibrary("everywhere")
 	}
+	c := dial(t, nodes[0])
+	c.do("SELECT", "3")
+	c.fillExtendedStream("{b}")
 	dial(t, nodes[0]).fill("{b}")
 	dial(t, nodes[2]).fillFieldTTLs("{a}")
 	writeFile(t, dir+".txt", content(t, nodes...))

@@ -17,15 +17,9 @@ import (
 // A slot with 2 MiB of strings migrates to the release and its replica, and back.
 // It keeps the CPUs busy and a migration has a time limit, so it does not run in parallel with other tests.
 func TestBulkMigrationWithRelease(t *testing.T) {
-	for _, r := range releases {
-		t.Run(string(r), func(t *testing.T) { bulkMigration(t, r) })
-	}
-}
-
-func bulkMigration(t *testing.T, r release) {
 	args := []string{"--cluster-allow-replica-migration", "no", "--repl-diskless-sync-delay", "0"}
 	home := testserver.StartCluster(t, current(t), 1, args...)[0]
-	old := testserver.StartNodes(t, r.binary(t), 2, args...)
+	old := testserver.StartNodes(t, lastRelease.binary(t), 2, args...)
 	away, replica := old[0], old[1]
 	admin(t, current(t), "add-node", away.Addr, home.Addr)
 	replicate(t, current(t), replica, away)

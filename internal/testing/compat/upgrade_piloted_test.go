@@ -19,17 +19,12 @@ import (
 // writes. No node may lose its ID, and no acknowledged write may be lost.
 func TestRollingUpgradeWithAutopilot(t *testing.T) {
 	testrun.Tier3(t)
-	forEach(t, []release{thirdRelease, fourthRelease, fifthRelease}, rollingUpgradeWithAutopilot)
-}
-
-func rollingUpgradeWithAutopilot(t *testing.T, r release) {
-	oldBin, newBin := r.binary(t), current(t)
+	t.Parallel()
+	oldBin, newBin := lastRelease.binary(t), current(t)
 	u := startPilotedUpgrade(t, oldBin)
-	if r.hasTenants() {
-		c := dial(t, u.owner("{b}"))
-		c.fillSketches("{b}static:")
-		c.do(createIndex("kept")...)
-	}
+	c := dial(t, u.owner("{b}"))
+	c.fillSketches("{b}static:")
+	c.do("FT.CREATE", "kept", "SCHEMA", "t", "TEXT")
 	before := staticContent(t, u.primaries...)
 
 	voter := u.replicaWithVote()
@@ -59,7 +54,7 @@ func rollingUpgradeWithAutopilot(t *testing.T, r release) {
 	require.Equal(t, before, staticContent(t, u.primaries...))
 	for _, s := range u.nodes {
 		require.Contains(t, sharedState(t, s), "user app on")
-		require.Equal(t, r.hasTenants(), slices.Contains(texts(do(t, s, "FT._LIST")), "kept"))
+		require.Contains(t, texts(do(t, s, "FT._LIST")), "kept")
 		setAside, err := filepath.Glob(filepath.Join(s.Dir, "forgotten-*"))
 		require.NoError(t, err)
 		require.Empty(t, setAside)

@@ -19,19 +19,15 @@ import (
 
 // TestRollingUpgrade upgrades six nodes one at a time under writes. After every step the cluster must confirm new writes
 // and have all writes that it confirmed before.
-func TestRollingUpgrade(t *testing.T) {
-	forEachRelease(t, func(t *testing.T, r release) { rollingUpgrade(t, r, false) })
-}
+func TestRollingUpgrade(t *testing.T) { rollingUpgrade(t, false) }
 
 // With synchronous replication, every acknowledged write counts as confirmed.
-func TestSynchronousRollingUpgrade(t *testing.T) {
-	t.Parallel()
-	rollingUpgrade(t, secondRelease, true)
-}
+func TestSynchronousRollingUpgrade(t *testing.T) { rollingUpgrade(t, true) }
 
-func rollingUpgrade(t *testing.T, r release, synchronous bool) {
-	oldBin, newBin := r.binary(t), current(t)
-	u := startUpgrade(t, r, synchronous)
+func rollingUpgrade(t *testing.T, synchronous bool) {
+	t.Parallel()
+	oldBin, newBin := lastRelease.binary(t), current(t)
+	u := startUpgrade(t, oldBin, synchronous)
 	a, b, c := u.shards[0], u.shards[1], u.shards[2]
 	before := u.staticContent()
 
@@ -43,9 +39,6 @@ func rollingUpgrade(t *testing.T, r release, synchronous bool) {
 	u.crash(a)    // old voters elect a new node
 
 	// Shard a has a new primary and an old replica. Shard b gets the opposite.
-	if !r.extended() {
-		require.Contains(t, askFunctionFlush(t, a.primary), "runs a version without functions")
-	}
 	u.restart(b.replica, newBin)
 	u.migrateBothWays(a, b)
 	u.publish(a.primary, b.primary)
@@ -74,22 +67,11 @@ func rollingUpgrade(t *testing.T, r release, synchronous bool) {
 	require.Equal(t, before, u.staticContent())
 	for _, s := range u.shards {
 		require.Equal(t, []testserver.Binary{newBin, newBin}, []testserver.Binary{s.primary.Binary, s.replica.Binary})
-		poll.Equal(t, "OK", func() string { return askFunctionFlush(t, s.primary) }, "functions to be enabled")
 		poll.Until(t, func() bool {
 			return do(t, s.primary, "DEBUG", "DIGEST").Str == do(t, s.replica, "DEBUG", "DIGEST").Str
 		}, "the replica to equal its primary")
 	}
 	admin(t, newBin, "check", a.primary.Addr)
-}
-
-// askFunctionFlush returns the text of the reply, also if it is an error.
-func askFunctionFlush(t *testing.T, s *testserver.Server) string {
-	c, err := testserver.Dial(s.Addr)
-	require.NoError(t, err)
-	defer c.Close()
-	v, err := c.Do("FUNCTION", "FLUSH")
-	require.NoError(t, err)
-	return v.Str
 }
 
 type shard struct{ primary, replica *testserver.Server }
@@ -107,8 +89,7 @@ type upgrade struct {
 	synchronous bool
 }
 
-func startUpgrade(t *testing.T, r release, synchronous bool) *upgrade {
-	bin := r.binary(t)
+func startUpgrade(t *testing.T, bin testserver.Binary, synchronous bool) *upgrade {
 	args := []string{
 		"--cluster-node-timeout", "4000", "--cluster-secret", "upgrade", "--cluster-allow-replica-migration", "no",
 		"--appendonly", "yes", "--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes",
@@ -127,10 +108,8 @@ func startUpgrade(t *testing.T, r release, synchronous bool) *upgrade {
 		c := dial(t, primaries[i])
 		c.fill(tag + "static:")
 		c.fillFieldTTLs(tag + "static:")
-		if r.extended() {
-			c.fillExtendedStream(tag + "static:")
-			c.loadLibrary("static")
-		}
+		c.fillExtendedStream(tag + "static:")
+		c.loadLibrary("static")
 		s, w := &shard{primaries[i], replicas[i]}, startWriter(t, tag, addrs, synchronous)
 		u.shards, u.writers, u.owners[w] = append(u.shards, s), append(u.writers, w), s
 	}

@@ -268,8 +268,9 @@ func (s *Server) Stop(within time.Duration) error {
 // Restart starts the ended process again with the same folder, port and directives.
 func (s *Server) Restart() error { return s.run() }
 
-// RestartAs is Restart with another executable.
-func (s *Server) RestartAs(bin Binary) error {
+// RestartAs is Restart with another executable, and with further directives from now on.
+func (s *Server) RestartAs(bin Binary, args ...string) error {
+	s.args = append(s.args, args...)
 	s.Binary, s.command[len(s.command)-1] = bin, bin.Path
 	return s.run()
 }
