@@ -13,7 +13,7 @@ var processTable = []row{
 	text("logfile", "").fixed(),
 	special("log-format", logFormats, Value{}).local().
 		extension("The [format of log lines](../operate/monitoring.md#logs). `legacy` is Valkey's name for `text`."),
-	choice("reported-redis-version", Version, Version, "8.8.0").shared().
+	choice("reported-redis-version", "8.8.0", Version, "8.8.0").shared().
 		extension("The [Redis version that clients see](compatibility.md#the-reported-version) in HELLO and INFO."),
 	yesNo("syslog-enabled", false).fixed(),
 	text("syslog-ident", "redis").fixed(),

@@ -252,7 +252,7 @@ func TestInfoCountsRenamedRestore(t *testing.T) {
 
 func TestReportedVersion(t *testing.T) {
 	t.Parallel()
-	c := startNode(t, false, "--reported-redis-version", "8.8.0").dial()
+	c := startNode(t, false).dial()
 	c.talk("HELLO;INFO server;LOLWUT", `"version" $"8.8.0"`, "redis_version:8.8.0", "ver. 8.8.0")
 	c.talk("CONFIG SET reported-redis-version 9.0.0;CONFIG SET reported-redis-version 7.2.4", "7.2.4, 8.8.0", "+OK")
 	c.talk("HELLO;INFO server", `"version" $"7.2.4"`, "redis_version:7.2.4")

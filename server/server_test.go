@@ -164,7 +164,7 @@ func TestInfo(t *testing.T) {
 		c.do("GET", "b")
 		info := c.do("INFO", "everything")
 		for _, want := range []string{
-			"redis_version:7.2.4", "clusternode_version:", "redis_mode:standalone", "connected_clients:1",
+			"redis_version:8.8.0", "clusternode_version:", "redis_mode:standalone", "connected_clients:1",
 			"keyspace_hits:1", "keyspace_misses:1", "cmdstat_get:calls=2,", "db0:keys=1,expires=0", "role:master", "used_memory:",
 		} {
 			require.Contains(t, info, want)

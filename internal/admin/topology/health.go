@@ -175,6 +175,11 @@ func (v *View) Diagnose(moving bool, doubts *SlotDoubts) (problems, warnings []P
 func (v *View) healthOf(n *Node, reports []nodeHealth) (h nodeHealth) {
 	var ok bool
 	if h.findings, h.settings, ok = health.Parse(n.infoSection("health")); ok {
+		if _, listed := h.settings[health.VersionSetting]; !listed { // 0.6.0 has it only in INFO server.
+			if version := client.InfoField(n.infoSection("server"), "redis_version"); version != "" {
+				h.settings[health.VersionSetting] = version
+			}
+		}
 		return h
 	}
 	h.info = n.infoSection("default")

@@ -123,7 +123,11 @@ func (v *View) settingWarnings(reports []nodeHealth) (out []Problem) {
 			}
 		}
 		usual := slices.MaxFunc(v.Nodes, func(a, b *Node) int { return cmp.Compare(votes[settings[a][name]], votes[settings[b][name]]) })
-		compare(name, usual, v.Nodes, "These nodes react differently to a failure.")
+		effect := "These nodes react differently to a failure."
+		if name == health.VersionSetting {
+			effect = "Clients turn off features, such as client-side caching, on a node that reports the older version."
+		}
+		compare(name, usual, v.Nodes, effect)
 	}
 	for _, p := range v.owners() {
 		shard := append(v.ReplicasOf(p.ID), p)
@@ -146,6 +150,8 @@ func safer(name, a, b string) bool {
 		order = []string{"no", "everysec", "always"}
 	case "cluster-durability":
 		order = []string{"async", "sync"}
+	case health.VersionSetting: // Clients may already depend on the newer version.
+		order = []string{"7.2.4", "8.8.0"}
 	}
 	return slices.Index(order, a) > slices.Index(order, b)
 }

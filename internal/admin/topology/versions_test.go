@@ -1,6 +1,8 @@
 package topology
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -25,4 +27,15 @@ func TestDescribeBuilds(t *testing.T) {
 	require.Equal(t, []string{"clusternode 0.1.0 runs on a:1."}, describe(old, ""))
 	require.Equal(t, []string{"clusternode 0.1.0 runs on b:1 d:1.", "clusternode 0.3.0 (0123abcd-dirty) runs on a:1.", "valkey 9.1.0 runs on c:1."},
 		describe(dirty, old, valkey, old))
+}
+
+func TestCheckNoticesAnOlderReportedVersion(t *testing.T) {
+	a, b, c := member(t, "a", "0-9"), member(t, "b", "10-19"), member(t, "c", "20-16383")
+	const healthy = "# Health\r\nhealth_status:ok\r\n"
+	a.Info = new(healthy + "setting_reported_redis_version:7.2.4\r\n")
+	b.Info = new("# Server\r\nredis_version:7.2.4\r\n\r\n" + healthy) // as in 0.6.0
+	c.Info = new(healthy + "setting_reported_redis_version:8.8.0\r\n")
+	_, warnings := agree(a, b, c).Diagnose(false, &SlotDoubts{})
+	require.Contains(t, fmt.Sprint(warnings), `reported-redis-version is "8.8.0" on c:1, but not on a:1`)
+	require.Equal(t, 2, strings.Count(fmt.Sprint(warnings), "CONFIG SET reported-redis-version 8.8.0"))
 }

@@ -567,10 +567,13 @@ func (k Kind) State() State {
 	return State{}
 }
 
+// VersionSetting is the directive that sets redis_version in INFO.
+const VersionSetting = "reported-redis-version"
+
 // The directives that nodes should agree on.
 var (
-	// ClusterSettings decide when a node counts as failed, and whether the others then serve.
-	ClusterSettings = []string{"cluster-node-timeout", "cluster-require-full-coverage"}
+	// ClusterSettings decide when a node counts as failed, whether the others then serve, and which features clients use.
+	ClusterSettings = []string{"cluster-node-timeout", "cluster-require-full-coverage", VersionSetting}
 	// ShardSettings change what a shard stores or accepts after a failover.
 	ShardSettings = []string{
 		"maxmemory", "maxmemory-policy", "appendonly", "appendfsync", "save", "min-replicas-to-write",

@@ -49,8 +49,7 @@
 // The Sentinel clients of redis-py, Jedis and go-redis write while the primary is killed, with and without passwords (sentinel_test.go).
 //
 // Beside the workloads, the documentation's examples of data types, of pub/sub, plain and sharded, of queues and of client-side
-// caching are played. redis-py and Jedis cache only with a server that calls itself 7.4 or later; the examples lift that, in one
-// marked place each.
+// caching are played. redis-py and Jedis cache only with a server that reports version 7.4 or later.
 //
 // The workloads: keys on every slot range, values of all bytes, hash tags in MGET and transactions, pipelines over all
 // nodes, counters from several goroutines, SCAN over all primaries, expiry; then a node is killed, comes back, and comes

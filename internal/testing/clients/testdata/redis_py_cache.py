@@ -1,7 +1,4 @@
-"""redis-py's example of client-side caching, on a cluster; argv: host:port of every node.
-
-The client wants a server that calls itself 7.4 or later, though CLIENT TRACKING is the same since 6.0: that is lowered here.
-"""
+"""redis-py's example of client-side caching, on a cluster; argv: host:port of every node."""
 
 import sys
 import time
@@ -9,7 +6,6 @@ import time
 import redis
 from redis.cache import CacheConfig
 from redis.cluster import ClusterNode, RedisCluster
-from redis.connection import CacheProxyConnection
 
 nodes = [ClusterNode(*a.split(":")) for a in sys.argv[1:]]
 plain = RedisCluster(startup_nodes=nodes, protocol=3, decode_responses=True)
@@ -32,7 +28,6 @@ def soon(read, want):
     check(read(), want)
 
 
-CacheProxyConnection.MIN_ALLOWED_VERSION = "7.2.0"
 r = RedisCluster(startup_nodes=nodes, protocol=3, decode_responses=True, cache_config=CacheConfig())
 for city in ("cityNameA", "cityNameB", "cityNameC", "cityNameD"):  # of several owners
     plain.set(city, "New York")

@@ -8,7 +8,9 @@ import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.RedisClusterClient;
 import redis.clients.jedis.RedisProtocol;
-import redis.clients.jedis.csc.DefaultCache;
+import redis.clients.jedis.csc.Cache;
+import redis.clients.jedis.csc.CacheConfig;
+import redis.clients.jedis.csc.CacheFactory;
 
 /** Jedis' client-side caching on a cluster. Arguments: host:port of every node. */
 public class Caching {
@@ -17,12 +19,6 @@ public class Caching {
     static void check(Object got, Object want) {
         checks++;
         if (!Objects.equals(got, want)) throw new AssertionError("got " + got + ", want " + want);
-    }
-
-    /** Jedis wants a server that calls itself 7.4 or later, unless the cache says that it does not mind. */
-    static class Cache extends DefaultCache {
-        Cache() { super(1000); }
-        @Override public boolean compatibilityMode() { return true; }
     }
 
     /** An invalidation is read with the next reply, or from the socket before it. */
@@ -37,7 +33,7 @@ public class Caching {
     public static void main(String[] args) throws Exception {
         Set<HostAndPort> nodes = Stream.of(args).map(HostAndPort::from).collect(Collectors.toSet());
         var config = DefaultJedisClientConfig.builder().protocol(RedisProtocol.RESP3).build();
-        Cache cache = new Cache();
+        Cache cache = CacheFactory.getCache(CacheConfig.builder().maxSize(1000).build());
         try (var plain = RedisClusterClient.builder().nodes(nodes).clientConfig(config).build();
              var cached = RedisClusterClient.builder().nodes(nodes).clientConfig(config).cache(cache).build()) {
             for (String city : new String[] {"cityA", "cityB", "cityC", "cityD"}) { // of several owners
