@@ -21,8 +21,8 @@ primary first. An AOF is replayed in memory, and needs space in TMPDIR.
 
 With an archive's URL or directory, it restores the time --at, or else each
 slot's latest point. That point is first rebuilt in TMPDIR, so a gap, a damaged
-object or a wrong key changes nothing. A target that is in use keeps its
-settings and users. The target may also be a standalone primary.
+object or a wrong key changes nothing. The target may also be a standalone
+primary.
 
 To recover a lost shard, use --slots with --missing-only. Each of them restores
 only keys, and leaves libraries, users and settings alone. --missing-only keeps
@@ -33,9 +33,10 @@ is damaged, missing or unlisted, nothing is changed. Without --missing-only,
 --resume or --replace, the same holds if one of the keys exists, or a function
 library with different code.
 
-A backup's shared settings and users are added after the keys. The cluster
+A new cluster also gets the source's shared settings, users and tenants. It
 needs fixed voters and an authenticated bus for that. Without --replace, nothing
-is changed if it has one of them with another value.
+is changed if it has one of them with another value. A cluster that has keys or
+is the source itself gets them only with --shared.
 
 Tenants are matched by identity, and missing ones are created with the shared
 state. --tenant restores one, also if it was removed, and changes no other. It
@@ -48,8 +49,9 @@ command that resumes it at the same point, with --at SLOTS@TIME for each shard
 if their times differ. --dry-run changes nothing, and exits with status 1 if the
 restore would fail or would not fit into the memory limits.
 
-Expired keys are skipped. Data that the cluster cannot store is reported, and
-the exit status is then 1: keys in databases that the cluster lacks (see
+Expired keys are skipped. A restore that restores nothing fails, unless the keys
+already exist. Data that the cluster cannot store is reported, and the exit
+status is then 1: keys in databases that the cluster lacks (see
 cluster-databases), libraries that fail to load, and values in an unsupported
 encoding.`,
 	example: "clusternode cluster restore 10.0.0.4:7000 --from /backups/monday --yes\n" +
@@ -63,7 +65,7 @@ encoding.`,
 		"from":    {"DIR|URL", "archive, backup, directory of a node, AOF or RDB file"},
 		"slots":   {"RANGES", "restore only these slots, such as 0-5460,6000"},
 		"dry-run": {"", "read everything, and report what would change and whether it fits"},
-		"replace": {"", "overwrite keys, libraries, shared settings and users"},
+		"replace": {"", "overwrite what the target has of the restored data"},
 
 		"no-functions": {"", "with --tenant, leave out the source's function libraries"},
 	},

@@ -22,7 +22,7 @@ func TestDryRunWithTenants(t *testing.T) {
 	b.change("ADD other SHARDED PASSWORD other-password-0123456789")
 	b.in("other", 0, "SET a other; SET c other")
 	state := func() string { return fmt.Sprint(b.look().Shared().Version, b.tool("call $0 INFO keyspace")) }
-	restore := "restore $0 --delete-extra --from " + dir
+	restore := "restore $0 --shared --delete-extra --from " + dir
 	require.Equal(t, 4, dryThenReal(t, state, b.words(restore+" -a pw")...).Created)
 	b.in("cache", 0, "DEL a; SET extra 1")
 	require.Equal(t, 3, dryThenReal(t, state, b.words(restore+" -a pw --replace")...).Replaced)

@@ -114,7 +114,11 @@ func TestRestoreMayEvictOtherKeys(t *testing.T) {
 	require.Zero(t, got.status, got)
 	require.Contains(t, got.out, "301 keys selected: 300 restored, 1 expired, 0 skipped.")
 	require.Contains(t, got.out, "All restored keys exist, but the target has evicted 1 key.")
-	require.Contains(t, run(t, "restore", n.Addr, "--yes", "--quiet", "--from", dir, "--match", "typo*").err, "NO KEY WAS SELECTED")
+	for _, option := range []string{"--quiet", "--dry-run"} {
+		nothing := run(t, "restore", n.Addr, "--yes", option, "--from", dir, "--match", "typo*")
+		require.Equal(t, exitProblems, nothing.status)
+		require.Contains(t, nothing.err, "includes no key")
+	}
 }
 
 func TestRestoreAfterStandaloneFailover(t *testing.T) {

@@ -48,20 +48,20 @@ func (r *restoreReport) failed(err error, command string) error {
 
 // print reports a restore or a dry run that has reached its end.
 func (r *restoreReport) print() error {
-	switch {
-	case r.Selected == 0:
-		r.Warnings = append(r.Warnings, "NO KEY WAS SELECTED. The source is empty at this point, or the options exclude all of its keys. Check --from and the selection, and for an archive also --at and --lineage.")
-	case r.Selected == r.Expired:
-		r.Warnings = append(r.Warnings, "All selected keys have expired. Unless the source is an AOF, --shift-ttls gives them the TTLs that they had in the source.")
+	var empty error
+	if why := r.whyNoKey(); why != "" && r.Selected == 0 && r.changesMoreThanKeys() {
+		r.Warnings = append(r.Warnings, "The restore includes no key, because "+why+".")
+	} else if why != "" {
+		empty = errors.New("the restore includes no key, because " + why)
 	}
 	r.out.sayf("%s", r.sum())
 	r.printSkipped()
 	var err error
 	if r.DryRun != nil {
-		err = r.printForecast()
+		err = r.printForecast(empty)
 	} else {
 		r.printRestored()
-		err = r.leftOut()
+		err = errors.Join(empty, r.leftOut())
 	}
 	for _, text := range r.Warnings {
 		r.out.warnAlways(text)
@@ -69,9 +69,27 @@ func (r *restoreReport) print() error {
 	return err
 }
 
+// whyNoKey explains a source that has no key to restore, or returns "". leftOut reports keys that the target refuses.
+func (r *restoreReport) whyNoKey() string {
+	switch r.Selected {
+	case 0:
+		return "the source is empty at this point, or the options exclude all of its keys. " +
+			"Check --from and the selection, and for an archive also --at and --lineage"
+	case r.Expired:
+		return "all selected keys have expired. Unless the source is an AOF, --shift-ttls gives them the TTLs that they had in the source"
+	}
+	return ""
+}
+
+func (r *restoreReport) changesMoreThanKeys() bool {
+	return r.Deleted+len(r.LibrariesLoaded)+len(r.TenantsCreated)+len(r.SharedChanged) > 0
+}
+
 func (r *restoreReport) printRestored() {
-	if r.Selected > 0 {
+	if r.Keys > 0 {
 		r.out.okf("%s restored.", errtext.Count(r.Keys, "key"))
+	} else if r.Existing > 0 {
+		r.out.okf("0 keys restored, because the target already has them.")
 	}
 	if n := len(r.TenantsCreated); n > 0 {
 		r.out.okf("%s created.", errtext.Count(n, "tenant"))
@@ -81,8 +99,8 @@ func (r *restoreReport) printRestored() {
 	}
 }
 
-// printForecast returns an error if the real restore would fail or would not fit.
-func (r *restoreReport) printForecast() error {
+// printForecast returns an error if the real restore would fail or would not fit. empty may be nil.
+func (r *restoreReport) printForecast(empty error) error {
 	f := r.DryRun
 	r.out.sayf("Would create %s and replace %d.", errtext.Count(f.Created, "key"), f.Replaced)
 	list := func(action string, names []string) {
@@ -123,7 +141,7 @@ func (r *restoreReport) printForecast() error {
 	if saving > 0 {
 		r.out.sayf("The estimates for the primaries assume that value-compression saves %s.", datasync.ByteSize(saving))
 	}
-	if err := errors.Join(append(problems, r.leftOut())...); err != nil {
+	if err := errors.Join(append(problems, empty, r.leftOut())...); err != nil {
 		return fmt.Errorf("the dry run has changed nothing, and found these problems:\n%w", err)
 	}
 	r.out.okf("The dry run found no problem. Nothing was changed.")

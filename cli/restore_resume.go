@@ -43,14 +43,14 @@ func resumeArguments(o *options, addr string, r *backup.RestoreResult) []string 
 	if r.Resume.NoSettings {
 		args = append(args, "--no-settings")
 	}
-	if r.Lineage == "" {
-		return args
-	}
 	if r.Resume.NoShared {
 		args = append(args, "--no-shared")
 	}
 	if r.Resume.Shared {
 		args = append(args, "--shared")
+	}
+	if r.Lineage == "" {
+		return args
 	}
 	args = append(args, "--lineage", r.Lineage)
 	switch {

@@ -136,6 +136,18 @@ func TestBackupCarriesSharedState(t *testing.T) {
 		g.refused(restore, index.Shared.Name)
 		require.NoError(t, os.WriteFile(file, content, 0o600))
 	})
+	t.Run("in use", func(t *testing.T) {
+		t.Parallel()
+		g := &votingNodes{t, source.nodes}
+		primary := awaitWrite(t, g.nodes...)
+		for _, emptying := range []string{"PING", "FLUSHALL"} {
+			doAll(t, primary, "ACL DELUSER app; "+emptying)
+			g.must(restore + " --replace")
+			require.NotContains(t, doAll(t, primary, "ACL USERS").String(), "app")
+		}
+		g.must(restore + " --replace --shared")
+		require.Contains(t, doAll(t, primary, "ACL USERS").String(), "app")
+	})
 	t.Run("no fixed voters", func(t *testing.T) {
 		t.Parallel()
 		g := &votingNodes{t, testserver.StartCluster(t, ourBinary(t), 1, busSecret...)}

@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/admin/scratch"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/sharedstate"
+	"clusternode/internal/vfs"
 )
 
 // RestoreOptions are those of [Restore].
@@ -31,7 +32,7 @@ type RestoreOptions struct {
 	Stored      *Stored
 	Archive     *Archive
 	At          time.Time // the point of the archive; zero for the latest
-	Shared      bool      // restore an archive's shared state even if the target is in use
+	Shared      bool      // restore the shared state even if the target is in use
 	DeleteExtra bool      // delete the selected keys that the source lacks
 	ShiftTTLs   bool      // postpone expiration times by the age of the data
 	MaxMemory   int64     // of this process, or 0
@@ -124,7 +125,7 @@ type RestoreResult struct {
 type Resume struct {
 	Addr       string // a node that has answered, or "" for the one that the user has named
 	NoSettings bool   // the shared settings do not suit the target
-	// Whether an archive's shared state is restored depends on the target having keys, which the failed run may have
+	// Whether the shared state is restored depends on the target having keys, which the failed run may have
 	// changed. These fields record the decision.
 	Shared, NoShared bool
 }
@@ -244,10 +245,52 @@ func (s *restoreRun) restoreFiles(dumps []dump, files int) (_ *RestoreResult, er
 		s.source.definitions = tenants.definitions
 		s.source.state = state
 	}
-	if s.partial() {
+	if state == nil || s.partial() {
+		return s.restore(dumps, files, nil)
+	}
+	inUse := false
+	if !s.Shared {
+		if inUse, err = s.targetInUse(); err != nil {
+			return nil, err
+		}
+	}
+	if inUse {
+		s.Note(sharedKept)
 		state = nil
 	}
-	return s.restore(dumps, files, state)
+	result, err := s.restore(dumps, files, state)
+	if result != nil {
+		result.Resume.Shared, result.Resume.NoShared = !inUse, inUse
+	}
+	return result, err
+}
+
+// sharedKept explains why the source's shared state is left out.
+const sharedKept = "The target is in use, so its users, tenants and settings stay as they are. To restore them too, use --shared."
+
+// targetInUse reports whether the target has keys, or is the cluster of the backup, even after FLUSHALL. Its users and
+// tenants may then have been deleted on purpose.
+func (s *restoreRun) targetInUse() (bool, error) {
+	target, err := s.inspectTarget()
+	if err != nil || target.hasKeys {
+		return target.hasKeys, err
+	}
+	files, dir := vfs.FS(vfs.OS), s.From
+	if s.Stored != nil {
+		files, dir = s.Stored.files, "."
+	}
+	index, err := readIndex(files, dir)
+	if err != nil {
+		return false, err
+	}
+	isMember := func(saved topology.NodeReport) bool {
+		return slices.ContainsFunc(s.target.view.Nodes, func(n *topology.Node) bool { return n.ID == saved.ID })
+	}
+	isTenant := func(saved topology.TenantRef) bool { // All nodes may have been replaced since.
+		_, same := target.tenants.WithID(saved.ID)
+		return same
+	}
+	return slices.ContainsFunc(index.Nodes, isMember) || slices.ContainsFunc(index.Tenants, isTenant), nil
 }
 
 // restore loads RDB files and a shared state, which may be nil. files is the number of the user's files that they stand for.

@@ -11,7 +11,7 @@ import (
 	"clusternode/slots"
 )
 
-// targetFacts decide what is read from an archive.
+// targetFacts decide what is restored.
 type targetFacts struct {
 	pinning  slots.Pinning
 	hasKeys  bool
@@ -103,7 +103,7 @@ func (s *restoreRun) restoreArchive() (*RestoreResult, error) {
 	s.indexes.Set = point.indexes.Set
 	keepsShared := point.hasShared && point.shared == nil && !s.NoShared && !s.partial()
 	if keepsShared {
-		s.Note("The target is in use, so its settings and users stay as they are. To restore them too, use --shared.")
+		s.Note(sharedKept)
 	}
 	result, err := s.restore(point.dumps, 0, point.shared)
 	if result != nil {
