@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"clusternode/internal/admin/backup"
 	"clusternode/internal/admin/keyimport"
@@ -14,27 +15,27 @@ import (
 var importSubcommand = subcommand{
 	name: "import", args: "HOST:PORT", least: 1, most: 1,
 	summary: "Import the keys of a standalone server",
-	description: `Moves the keys of a standalone server, with their TTLs, to the primaries that
+	description: `Copies the keys of a standalone server, with their TTLs, to the primaries that
 own their slots. The source sends them with MIGRATE, so it must be able to
 reach the nodes. To resume an interrupted import, run it again. Each key keeps
 its database number. Databases that the cluster lacks are skipped and reported.
 Search indexes are copied after the keys.
 
-With --copy the source keeps its keys. Later writes are not copied, so stop
-its clients first. A key that is already on the target with the same value and
-TTL counts as imported. A different one stops the import, unless you add
---replace. The import fails if a primary evicts imported keys, restarts or fails
-over meanwhile. If a primary may evict, the source keeps its keys until all of
-them have been found on the target.
+Later writes are not copied, so stop the source's clients first. A key that is
+already on the target with the same value and TTL counts as imported. A
+different one stops the import, unless you add --replace. The import fails if a
+primary evicts imported keys, restarts or fails over meanwhile.
 
-MIGRATE shows the target's password to the source. So with the password of a
-profile, the keys pass through this tool instead, with DUMP and RESTORE. They
-also do if the source refuses MIGRATE, as managed services do, or if only one
-side has TLS. Without --from-tls, --tls applies to both.
-This tool cannot move a key that is written more often than it can be copied.
-It moves all other keys, leaves those on the source, names them, and fails.`,
-	example: "clusternode cluster import 10.0.0.4:7000 --from old.example:6379 --copy",
-	options: slices.Concat([]string{"from", "copy", "replace", "allow-missing-indexes", "yes", "timeout", "pipeline"}, sourceOptions),
+With --move, the primaries then run BGREWRITEAOF, or BGSAVE without an AOF. When
+they have saved the keys and their replicas have them, the source deletes each
+key that is still the same on both sides.
+
+MIGRATE would show the target's password to the source. So with a password, the
+keys pass through this tool instead, with DUMP and RESTORE. They also do if the
+source refuses MIGRATE, as managed services do, or if only one side has TLS.
+Without --from-tls, --tls applies to both.`,
+	example: "clusternode cluster import 10.0.0.4:7000 --from old.example:6379",
+	options: slices.Concat([]string{"from", "copy", "move", "replace", "allow-missing-indexes", "yes", "timeout", "pipeline"}, sourceOptions),
 	means:   map[string][2]string{"from": {"HOST:PORT", "standalone server to import from"}},
 	run:     runImport,
 }
@@ -42,6 +43,9 @@ It moves all other keys, leaves those on the source, names them, and fails.`,
 func runImport(s *session) (any, error) {
 	if s.o.from == "" {
 		return nil, topology.Usagef("--from HOST:PORT is required: specify the server to import from")
+	}
+	if s.o.move && s.o.has("copy") {
+		return nil, topology.Usagef("--copy and --move are mutually exclusive")
 	}
 	source, err := s.openImportSource()
 	if errors.Is(err, keyimport.ErrClusterSource) {
@@ -61,6 +65,9 @@ func runImport(s *session) (any, error) {
 		return nil, adviseWithoutDump(s, err)
 	}
 	question := fmt.Sprintf("Import %s from %s?", errtext.Count(im.Keys, "key"), source.Addr())
+	if s.o.move {
+		question = strings.TrimSuffix(question, "?") + ", and delete them there?"
+	}
 	if err := s.confirmFor(v, question); err != nil {
 		return nil, err
 	}
@@ -94,11 +101,11 @@ func (s *session) openImportSource() (*keyimport.Source, error) {
 
 // planImport checks both sides, and prints what will not be imported.
 func (s *session) planImport(source *keyimport.Source, v *topology.View) (*keyimport.Import, error) {
-	passwordFromProfile := s.o.loaded != nil && s.o.loaded.gavePassword // MIGRATE would show it to the source
+	hasPassword := s.Who.Password != "" // MIGRATE would show it to the source
 	onlyOneSideHasTLS := s.o.tls.on != s.o.fromTLS.on
 	im, err := keyimport.Plan(&s.Access, source, v, keyimport.Options{
-		Target: s.target(), Copy: s.o.copy, Replace: s.o.replace, AllowMissingIndexes: s.o.allowMissingIndexes,
-		Relay: passwordFromProfile || onlyOneSideHasTLS, Pipeline: s.o.pipeline, Timeout: s.o.timeout,
+		Target: s.target(), Move: s.o.move, Replace: s.o.replace, AllowMissingIndexes: s.o.allowMissingIndexes,
+		Relay: hasPassword || onlyOneSideHasTLS, Pipeline: s.o.pipeline, Timeout: s.o.timeout,
 		Progress: s.startProgress, Note: s.out.sayf, Warn: s.out.warnAlways,
 	})
 	if err != nil {

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"os"
+	"path/filepath"
 	"strconv"
 	"sync"
 	"testing"
@@ -43,27 +45,38 @@ func TestFailedImportCountsEvictedKeys(t *testing.T) {
 	require.Equal(t, "20", doAll(t, source, "DBSIZE").Str)
 }
 
-func TestImportStopsWhenTheTargetMayBeginToEvict(t *testing.T) {
+func TestImportDeletesOnlyWhatTheTargetHasSaved(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
 	source, target := startWithDebug(t, ourBinary(t), ""), testserver.StartCluster(t, ourBinary(t), 1)[0]
-	doAll(t, source, "DEBUG POPULATE 5000")
-	got := runFaulty(t, onCommand("MIGRATE", func(_ *faultyConn, batch [][]string) [][]string {
-		leaveRoom(t, target, 100<<20, "allkeys-lru")
-		return batch
-	}), Streams{}, "import", target.Addr, "--from", source.Addr)
-	require.Contains(t, got.err, "so that no more keys can be lost")
-	require.NotEqual(t, "0", doAll(t, source, "DBSIZE").Str)
-	succeed(t, "import", target.Addr, "--from", source.Addr, "--yes")
+	doAll(t, source, "DEBUG POPULATE 100")
+	imports := func(more ...string) ran {
+		return run(t, append([]string{"import", target.Addr, "--from", source.Addr, "--yes"}, more...)...)
+	}
+	require.Zero(t, imports().status)
+	require.Contains(t, imports("--move", "--cluster-copy").err, "mutually exclusive")
+	require.Contains(t, imports("--move").err, "neither an AOF nor save points")
+
+	mustDo(t, target, "CONFIG", "SET", "save", "3600 1", "stop-writes-on-bgsave-error", "no")
+	obstacle := filepath.Join(target.Dir, "dump.rdb")
+	require.NoError(t, os.Mkdir(obstacle, 0o700))
+	require.Contains(t, imports("--move").err, "has not saved the imported keys")
+	require.Equal(t, "100", doAll(t, source, "DBSIZE").Str)
+
+	require.NoError(t, os.Remove(obstacle))
+	got := imports("--move")
+	require.Zero(t, got.status, got)
 	require.Equal(t, "0", doAll(t, source, "DBSIZE").Str)
-	require.Equal(t, "5000", doAll(t, target, "DBSIZE").Str)
+	target.Crash()
+	require.NoError(t, target.Restart())
+	(&syncSide{t: t}).awaitInfo(target, "rdb_last_load_keys_loaded", "100")
 }
 
 func TestImportDeletesOnlyWhatAnEvictingTargetHas(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
 	source := startWithDebug(t, ourBinary(t), "")
-	target := testserver.StartCluster(t, ourBinary(t), 1, "--cluster-databases", "2")[0]
+	target := testserver.StartCluster(t, ourBinary(t), 1, "--cluster-databases", "2", "--appendonly", "yes")[0]
 	leaveRoom(t, target, 100<<20, "allkeys-lru")
 	for _, rules := range []string{"+@all", "-migrate"} {
 		doAll(t, source, "ACL SETUSER default "+rules)
@@ -78,12 +91,12 @@ func TestImportDeletesOnlyWhatAnEvictingTargetHas(t *testing.T) {
 		got := runFaulty(t, onCommand("WATCH", func(_ *faultyConn, batch [][]string) [][]string {
 			beforeDeletion()
 			return batch
-		}), Streams{}, "import", target.Addr, "--from", source.Addr)
+		}), Streams{}, "import", target.Addr, "--from", source.Addr, "--move")
 		require.Equal(t, exitProblems, got.status, got)
 		require.Contains(t, got.err, "stayed on")
 		require.ElementsMatch(t, []string{"changed", "evicted", "new"}, client.ElementTexts(doAll(t, source, "KEYS *")))
 
-		succeed(t, "import", target.Addr, "--from", source.Addr, "--yes", "--replace")
+		succeed(t, "import", target.Addr, "--from", source.Addr, "--yes", "--replace", "--move")
 		require.NotContains(t, doAll(t, source, "INFO keyspace").Str, "keys=")
 		require.Regexp(t, `(?s)db0:keys=1506,expires=1.*db1:keys=1`, doAll(t, target, "INFO keyspace").Str)
 		require.Equal(t, "2", doAll(t, target, "GET changed").Str)

@@ -42,7 +42,7 @@ func TestImportResumes(t *testing.T) {
 	t.Parallel()
 	bin, err := testserver.Ours()
 	require.NoError(t, err)
-	d := &syncSide{t: t, servers: testserver.StartCluster(t, bin, 1, "--cluster-databases", "2")}
+	d := &syncSide{t: t, servers: testserver.StartCluster(t, bin, 1, "--cluster-databases", "2", "--appendonly", "yes")}
 	source, target := startSyncSide(t, 0, 0).servers[0], d.servers[0]
 	const data = "SET a 1; SET b 2 EX 100000; SADD s x y z; HSET h f v; SELECT 1; RPUSH l 1 2"
 	reset := func(onTarget string) {
@@ -57,14 +57,14 @@ func TestImportResumes(t *testing.T) {
 		t.Helper()
 		require.Contains(t, got.out, "5 keys imported", got)
 		require.Regexp(t, `(?s)db0:keys=4,expires=1.*db1:keys=1`, keyspace(target))
-		if slices.Contains(options, "--copy") {
+		if !slices.Contains(options, "--move") {
 			require.Regexp(t, `(?s)db0:keys=4.*db1:keys=1`, keyspace(source))
 		} else {
 			require.NotContains(t, keyspace(source), "keys=")
 		}
 	}
 	port := deafProxy(t, target.Addr)
-	for _, options := range [][]string{nil, {"--copy"}, {"--replace"}} {
+	for _, options := range [][]string{nil, {"--move"}, {"--replace"}} {
 		reset("PING")
 		var cut atomic.Int64
 		requireImported(imports(onCommand("MIGRATE", func(_ *faultyConn, batch [][]string) [][]string {
@@ -99,8 +99,8 @@ func TestImportResumes(t *testing.T) {
 					batch = f(c, batch)
 				})
 				return batch
-			}))
-			require.Contains(t, got.err, `key "a"`)
+			}), "--move")
+			require.Contains(t, got.err, `"a" in database 0`)
 			require.Equal(t, "newer", d.do(source, "GET", "a").Str)
 		}
 	}

@@ -79,7 +79,7 @@ type options struct {
 	monitor time.Duration // how long assess watches MONITOR
 	rate    int           // keys per second
 
-	copy        bool               // the source keeps its keys
+	move        bool               // import deletes the keys on the source
 	fromWho     client.Credentials // of the server that import reads
 	fromAskPass bool
 	fromTLS     tlsOptions
@@ -229,7 +229,7 @@ var optionTable = []option{
 	{[]string{"match", "pattern"}, "PATTERN", "restore only the keys that match; may be repeated", addPattern},
 	{[]string{"delete-extra"}, "", "delete the selected keys that did not exist at the restore point", flagTo(func(o *options) *bool { return &o.restore.deleteExtra })},
 	{[]string{"shift-ttls"}, "", "give keys and hash fields the TTLs that they had at the restore point", flagTo(func(o *options) *bool { return &o.restore.shiftTTLs })},
-	{[]string{"shared"}, "", "restore an archive's settings and users even if the target is in use", flagTo(func(o *options) *bool { return &o.restore.shared })},
+	{[]string{"shared"}, "", "restore users, tenants and settings even if the target is in use", flagTo(func(o *options) *bool { return &o.restore.shared })},
 	{[]string{"by"}, "METRIC", "what to balance: slots (default), keys, memory or load", setMeasure},
 	{[]string{"weight"}, "NODE=WEIGHT ...", "relative share of a primary (default 1)", func(o *options, v string) error {
 		o.weights = append(o.weights, strings.Split(v, ",")...)
@@ -243,7 +243,8 @@ var optionTable = []option{
 	{[]string{"timeout"}, "MILLISECONDS", "timeout of each migration step (default 60000)", millisecondsTo(func(o *options) *time.Duration { return &o.timeout })},
 	{[]string{"pipeline"}, "N", "keys per MIGRATE command (default 100)", numberTo(1, func(o *options) *int { return &o.pipeline })},
 	{[]string{"replace"}, "", "overwrite keys that exist on the target", flagTo(func(o *options) *bool { return &o.replace })},
-	{[]string{"copy"}, "", "keep the keys on the source", flagTo(func(o *options) *bool { return &o.copy })},
+	{[]string{"copy"}, "", "keep the keys on the source (default)", func(*options, string) error { return nil }},
+	{[]string{"move"}, "", "delete the keys on the source when the target has saved them", flagTo(func(o *options) *bool { return &o.move })},
 	{[]string{"from-pass"}, "PASSWORD", "password of the source", textTo(func(o *options) *string { return &o.fromWho.Password })},
 	{[]string{"from-user"}, "NAME", "ACL user of the source", textTo(func(o *options) *string { return &o.fromWho.User })},
 	{[]string{"from-askpass"}, "", "read the source's password from standard input", flagTo(func(o *options) *bool { return &o.fromAskPass })},

@@ -138,7 +138,7 @@ func TestImportKeepsTheProfilesPasswordFromTheSource(t *testing.T) {
 	require.Contains(t, conflict.err, "--replace overwrites it")
 	require.Equal(t, "other", doAll(t, source, "GET ttl").Str)
 	withProfile(t, path, "import --replace --yes --from "+addr)
-	require.NotContains(t, doAll(t, source, "INFO keyspace").Str, "keys=")
+	succeed(t, "import", g.nodes[0].Addr, "-a", oldValue, "--replace", "--yes", "--from", addr)
 	require.Contains(t, withProfile(t, path, "call --only-primaries GET ttl").out, "other")
 
 	mu.Lock()
@@ -153,6 +153,7 @@ func TestImportMovesAllButAChangingKey(t *testing.T) {
 	path := writeProfile(t, "nodes "+g.nodes[0].Addr+"\npassword "+oldValue)
 	source := startWithDebug(t, ourBinary(t), "")
 	doAll(t, source, "DEBUG POPULATE 20")
+	withProfile(t, path, "call CONFIG SET appendonly yes")
 	withProfile(t, path, "import --copy --yes --from "+source.Addr) // These keys are compared, and not sent again.
 	doAll(t, source, "DEBUG POPULATE 250; SET hot 0")
 	var mu sync.Mutex
@@ -164,12 +165,11 @@ func TestImportMovesAllButAChangingKey(t *testing.T) {
 		}
 	})
 
-	got := run(t, "import", "--profile", path, "--yes", "--from", addr)
+	got := run(t, "import", "--profile", path, "--move", "--yes", "--from", addr)
 	require.Equal(t, exitProblems, got.status, got)
 	require.Contains(t, got.err, `"hot" in database 0`)
-	require.Contains(t, got.err, "Imported 250 keys")
-	require.Contains(t, withProfile(t, path, "call --only-primaries DBSIZE").out, ": 250\n")
-	require.Contains(t, withProfile(t, path, "import --yes --from "+source.Addr).out, "1 key imported")
+	require.Equal(t, "1", doAll(t, source, "DBSIZE").Str)
+	require.Contains(t, withProfile(t, path, "import --move --replace --yes --from "+source.Addr).out, "1 key imported")
 }
 
 func TestCreateTakesTheNodesOfTheProfile(t *testing.T) {
@@ -197,11 +197,14 @@ func TestSubcommandsRecognizeProxyPorts(t *testing.T) {
 	path := writeProfile(t, "password hunter\nnodes "+g.nodes[0].Addr+" "+proxy+" "+balancer)
 	dir := filepath.Join(t.TempDir(), "backup")
 	withProfile(t, path, "tenant add jobs "+proxy, "CLUSTERNODE_TENANT_PASSWORD=hunter-of-the-tenant-jobs")
+	same := startWithDebug(t, ourBinary(t), "")
+	doAll(t, same, "SET a 1; SAVE")
+	tenantURL := "redis://jobs:hunter-of-the-tenant-jobs@" + proxy
+	withProfile(t, path, "restore --yes --tenant jobs --from "+filepath.Join(same.Dir, "dump.rdb")+" "+proxy)
 	withProfile(t, path, "backup --to "+dir+" "+proxy)
 
-	empty := startWithDebug(t, ourBinary(t), "")
-	for _, line := range []string{"check @", "info @", "call @ PING", "autopilot status @", "voters @", "tenant list @", "compare --tenant jobs " + empty.Addr + " @",
-		"restore @ --yes --tenant jobs --from " + dir} {
+	for _, line := range []string{"check @", "info @", "call @ PING", "autopilot status @", "voters @", "tenant list @", "compare --tenant jobs " + same.Addr + " @",
+		"restore @ --yes --replace --tenant jobs --from " + dir} {
 		words := func(addr string) string { return strings.Replace(line, "@", addr, 1) }
 		withProfile(t, path, words("redis://:hunter@"+proxy))
 
@@ -212,11 +215,10 @@ func TestSubcommandsRecognizeProxyPorts(t *testing.T) {
 		require.Zero(t, advised.status, "%v: %v", failed, advised)
 	}
 
-	tenantURL := "redis://jobs:hunter-of-the-tenant-jobs@" + proxy
 	failed := run(t, "backup", tenantURL, "--to", "/backups/jobs")
 	require.Equal(t, []string{"backup --to /backups/jobs --askpass --tenant jobs HOST:PORT"}, recommended(failed.err))
 	require.NotContains(t, failed.err, "hunter")
 	export := filepath.Join(t.TempDir(), "export")
 	withProfile(t, path, "backup --tenant jobs --to "+export+" "+proxy)
-	succeed(t, "restore", tenantURL, "--yes", "--from", filepath.Join(export, "dump.rdb"))
+	succeed(t, "restore", tenantURL, "--yes", "--replace", "--from", filepath.Join(export, "dump.rdb"))
 }

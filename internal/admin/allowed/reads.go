@@ -25,10 +25,17 @@ func ProbeReads(c *client.Conn, owned *slots.Set) (r Reads, err error) {
 	if err != nil {
 		return r, err
 	}
-	// A server that has field TTLs and denies the command must fail later, or they would be lost.
-	fieldTTLs := runs(replies[4]) || strings.HasPrefix(replies[4].Str, "NOPERM")
-	return Reads{Keys: !replies[0].IsError(), Dump: runs(replies[1]), MemoryUsage: runs(replies[2]), ExpireTime: runs(replies[3]), FieldTTLs: fieldTTLs}, nil
+	return Reads{Keys: !replies[0].IsError(), Dump: runs(replies[1]), MemoryUsage: runs(replies[2]), ExpireTime: runs(replies[3]), FieldTTLs: hasFieldTTLs(replies[4])}, nil
 }
+
+// ProbeFieldTTLs is [Reads.FieldTTLs] alone. The server must serve the key.
+func ProbeFieldTTLs(c *client.Conn, key string) (bool, error) {
+	replies, err := try(c, []string{"HPEXPIRETIME", key, "FIELDS", "1", "f"})
+	return err == nil && hasFieldTTLs(replies[0]), err
+}
+
+// hasFieldTTLs judges the reply to HPEXPIRETIME. A server that denies it must fail later, or the TTLs would be lost.
+func hasFieldTTLs(v resp.Value) bool { return runs(v) || strings.HasPrefix(v.Str, "NOPERM") }
 
 // runs reports whether a reply shows that the command works, perhaps only for other keys. A server checks the
 // permission for the command before that for its keys.

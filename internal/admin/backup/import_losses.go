@@ -15,16 +15,13 @@ import (
 	"clusternode/slots"
 )
 
-var errImportStopped = errors.New("stopped, so that no more keys can be lost")
-
 // ImportLosses fails an import whose target has evicted imported keys, or may have lost some in a failover.
 type ImportLosses struct {
-	// Copied means that the source keeps its keys. It must do so while the target may evict.
-	Copied bool
+	// Moved means that the source no longer has the keys.
+	Moved bool
 
 	access  *topology.Access
 	watch   topology.LossWatch
-	view    *topology.View
 	pinning slots.Pinning
 
 	expireAt map[string]int64 // of the keys that wait to be sent
@@ -35,25 +32,15 @@ type ImportLosses struct {
 }
 
 // NewImportLosses begins to watch the primaries of a view.
-func NewImportLosses(access *topology.Access, v *topology.View, pinning slots.Pinning, copied bool) (*ImportLosses, error) {
+func NewImportLosses(access *topology.Access, v *topology.View, pinning slots.Pinning) (*ImportLosses, error) {
 	l := &ImportLosses{
-		access: access, view: v, pinning: pinning, expireAt: map[string]int64{}, journals: map[int]*importJournal{},
+		access: access, pinning: pinning, expireAt: map[string]int64{}, journals: map[int]*importJournal{},
 	}
 	if err := l.watch.Observe(v); err != nil {
 		return nil, err
 	}
-	l.Copied = copied || l.mayEvict()
 	l.files, l.journalErr = scratch.New()
 	return l, nil
-}
-
-func (l *ImportLosses) mayEvict() bool {
-	for _, p := range l.watch.Primaries {
-		if p.Evicts && p.MaxMemory > 0 {
-			return true
-		}
-	}
-	return false
 }
 
 // Close frees the temporary file.
@@ -101,22 +88,6 @@ func (l *ImportLosses) Record(db int, keys []resp.Value) {
 	}
 }
 
-// Poll stops a move if the target, which has the only copy of the moved keys, has failed over or may now evict.
-func (l *ImportLosses) Poll() error {
-	if l.Copied {
-		return nil
-	}
-	switch err := l.watch.Observe(l.view); {
-	case err != nil:
-		return err
-	case !l.watch.Lost.Empty():
-		return errImportStopped
-	case l.mayEvict():
-		return fmt.Errorf("%w: the target's settings now allow evictions. Run the import again", errImportStopped)
-	}
-	return nil
-}
-
 // Finish reads the cluster again, because a primary may not know that it was replaced.
 func (l *ImportLosses) Finish(addr string, warn func(string)) error {
 	if l.access.Ctx.Err() != nil && l.watch.Evicted > 0 {
@@ -133,9 +104,9 @@ func (l *ImportLosses) Finish(addr string, warn func(string)) error {
 	if err != nil {
 		return fmt.Errorf("cannot check that the target has kept the keys: %w", err)
 	}
-	remedy := "restore the missing keys from a backup of the source, with restore --missing-only"
-	if l.Copied {
-		remedy = "run the import again"
+	remedy := "run the import again"
+	if l.Moved {
+		remedy = "restore the missing keys from a backup of the source, with restore --missing-only"
 	}
 	if !l.watch.Lost.Empty() {
 		return fmt.Errorf("the primary of slots %s has failed or restarted, and may have lost imported keys. When the cluster is healthy, %s", topology.Abridged(l.watch.Lost.String()), remedy)

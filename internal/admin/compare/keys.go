@@ -38,11 +38,14 @@ func Keys(ctx context.Context, source, target *client.Conn, keys []string, ttlTo
 }
 
 func summarizeOn(ctx context.Context, c *client.Conn, keys []string) (summaries []keySummary, err error) {
-	known, err := c.Do("COMMAND", "INFO", "hpexpiretime")
+	if len(keys) == 0 {
+		return nil, nil
+	}
+	fieldTTLs, err := allowed.ProbeFieldTTLs(c, keys[0])
 	if err != nil {
 		return nil, err
 	}
-	reads := allowed.Reads{Dump: true, FieldTTLs: len(known.Elems) == 1 && !known.Elems[0].Null}
+	reads := allowed.Reads{Dump: true, FieldTTLs: fieldTTLs}
 	for batch := range slices.Chunk(keys, pipelineWeight) {
 		var sums []keySummary
 		if err := c.Retry(func() error {

@@ -1,4 +1,4 @@
-// Package keyimport is the engine of `clusternode cluster import`. It moves or copies the keys of a standalone server
+// Package keyimport is the engine of `clusternode cluster import`. It copies the keys of a standalone server
 // to the primaries that own their slots.
 //
 // A caller opens the [Source] (source.go), gets an [Import] from [Plan], and runs its checks. None of that changes
@@ -9,12 +9,12 @@
 //
 // # No key is lost
 //
-// The source loses a key only after the target has stored it, and a key on the target is overwritten only with
-// Options.Replace. After a lost connection, a key may be on both sides. retry.go compares such keys, and counts
-// identical ones as imported, which also lets another run resume an interrupted import.
-//
-// If the target may evict, all keys are copied first, and deleted on the source at the end (delete.go).
+// A key on the target is overwritten only with Options.Replace. After a lost connection, the target may already have
+// some keys. retry.go counts identical ones as imported, which also lets another run resume an interrupted import.
 // backup.ImportLosses fails an import whose target has evicted imported keys, restarted or failed over.
+//
+// With Options.Move, all keys are copied first. When the target has saved and replicated them (save.go), those that
+// are still identical on both sides are deleted on the source (delete.go).
 //
 // Start reading at import.go.
 package keyimport

@@ -18,7 +18,7 @@ import (
 // Options describe an import.
 type Options struct {
 	Target              string        // the address of a node, from which the cluster is read again at the end
-	Copy                bool          // keep the keys on the source
+	Move                bool          // delete the keys on the source when the target has saved them
 	Replace             bool          // overwrite keys and indexes that the target already has
 	AllowMissingIndexes bool          // succeed even if a search index cannot be copied
 	Relay               bool          // use DUMP and RESTORE through this process instead of MIGRATE
@@ -58,8 +58,8 @@ type Import struct {
 	// The state of Run.
 	db      int                             // whose keys are being sent
 	batches map[*topology.Node][]resp.Value // the keys that wait to be sent, by their owner
-	// seen has the hashes of the keys of db that SCAN has returned, because it may return a key twice. It is nil if
-	// that does no harm: a moved key is gone from the source, and Replace accepts a second copy.
+	// seen has the hashes of the keys of db that SCAN has returned, because it may return a key twice. It is nil
+	// with Replace, which accepts a second copy.
 	seen      map[[2]uint64]struct{}
 	hashSeeds [2]maphash.Seed
 	relay     *relay // nil while the source uses MIGRATE; transfer sets the target in a copy
@@ -92,6 +92,11 @@ func Plan(a *topology.Access, source *Source, v *topology.View, o Options) (*Imp
 			im.Skipped += source.sizes[db]
 		}
 	}
+	if o.Move {
+		if err := requirePersistence(v); err != nil {
+			return nil, err
+		}
+	}
 	for _, n := range v.Primaries() {
 		for slot := range n.Slots.All() {
 			im.owners[slot] = n
@@ -119,33 +124,25 @@ func (im *Import) CheckSource() error {
 
 // Run transfers the keys, and checks that the target has kept them. The result is nil if the transfer did not begin.
 func (im *Import) Run() (result *Result, err error) {
-	if im.losses, err = backup.NewImportLosses(im.access, im.view, im.pinning, im.o.Copy); err != nil {
+	if im.losses, err = backup.NewImportLosses(im.access, im.view, im.pinning); err != nil {
 		return nil, err
 	}
 	defer im.losses.Close()
-	deleteLater := im.losses.Copied && !im.o.Copy
-	if deleteLater {
-		im.o.Copy = true
-		im.o.Note("The target may evict keys, so they stay on %s until all of them are imported.", im.source.Addr)
-	}
 	err = im.sendDatabases()
 	result = &Result{Keys: im.imported, Skipped: im.Skipped}
 	if err != nil {
-		// The next run will not know which keys this one has imported, so their losses must be reported now.
-		interruptedCopy := im.access.Ctx.Err() != nil && im.o.Copy
-		if result.Keys > 0 && !interruptedCopy {
+		if result.Keys > 0 && im.access.Ctx.Err() == nil { // Evictions may be the cause of the error.
 			err = errors.Join(err, im.losses.Finish(im.o.Target, im.o.Warn))
 		}
-		return result, fmt.Errorf("%w\nImported %s before the error. The others are still on %s",
+		return result, fmt.Errorf("%w\nImported %s before the error. All keys are still on %s",
 			err, errtext.Count(result.Keys, "key"), im.source.Addr)
 	}
 	var undeleted error
-	if deleteLater {
-		if err := im.losses.Finish(im.o.Target, func(string) {}); err != nil { // The next call warns.
+	if im.o.Move && result.Keys > 0 {
+		if err := im.secure(); err != nil {
 			return result, fmt.Errorf("%w\nAll keys are still on %s", err, im.source.Addr)
 		}
-		im.o.Copy = false
-		im.losses.Copied = false
+		im.losses.Moved = true
 		undeleted = im.deleteImported()
 	}
 	return result, errors.Join(undeleted, im.losses.Finish(im.o.Target, im.o.Warn))
@@ -159,7 +156,7 @@ func (im *Import) sendDatabases() error {
 	if im.o.Relay {
 		im.relay = newRelay(im.source.Conn, im.o)
 	}
-	if im.o.Copy && !im.o.Replace {
+	if !im.o.Replace {
 		im.seen = map[[2]uint64]struct{}{}
 		im.hashSeeds = [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}
 	}
@@ -168,9 +165,6 @@ func (im *Import) sendDatabases() error {
 		if err := im.source.InDatabase(im.db, im.sendDatabase); err != nil {
 			return err
 		}
-	}
-	if im.relay != nil {
-		return im.relay.changingError()
 	}
 	return nil
 }

@@ -51,10 +51,7 @@ func (im *Import) sendDatabase() error {
 		if err := im.losses.ReadTTLs(im.source.Conn, keys); err != nil {
 			return err
 		}
-		if err := im.enqueue(keys); err != nil {
-			return err
-		}
-		return im.losses.Poll()
+		return im.enqueue(keys)
 	})
 	if err != nil {
 		return err
@@ -95,15 +92,11 @@ func (im *Import) flush(to *topology.Node) error {
 	if len(keys) == 0 {
 		return nil
 	}
-	// SCAN repeats keys while the source's table shrinks. MIGRATE skips a key that an earlier batch has moved, but
-	// fails for one that it is given twice.
+	// SCAN repeats keys while the source's table shrinks. MIGRATE fails for a key that it is given twice.
 	slices.SortFunc(keys, func(a, b resp.Value) int { return strings.Compare(a.Str, b.Str) })
 	keys = slices.CompactFunc(keys, func(a, b resp.Value) bool { return a.Str == b.Str })
 	if err := im.deliver(to, keys); err != nil {
 		return err
-	}
-	if im.relay != nil {
-		keys = slices.DeleteFunc(keys, func(k resp.Value) bool { return im.relay.changing[databaseKey{im.db, k.Str}] })
 	}
 	im.losses.Record(im.db, keys)
 	im.imported += len(keys)
@@ -144,13 +137,12 @@ func (im *Import) copyNew(to *topology.Node, keys []resp.Value) error {
 func (im *Import) transfer(to *topology.Node, keys []resp.Value, replace bool) error {
 	if im.relay == nil {
 		migrate := reshard.Migrate{
-			Login: im.access.Who, DB: im.db, Timeout: im.o.Timeout, Copy: im.o.Copy, Replace: replace,
+			Login: im.access.Who, DB: im.db, Timeout: im.o.Timeout, Copy: true, Replace: replace,
 		}
 		return migrate.Send(im.source, to, keys)
 	}
 	r := *im.relay
 	r.target = to.Conn
 	r.replace = replace
-	r.db = im.db
 	return r.send(client.ElementTexts(resp.Value{Elems: keys}))
 }

@@ -24,7 +24,7 @@ func TestImportNamesAKeyOnce(t *testing.T) {
 		access: new(topology.Access), o: Options{Pipeline: 4}, source: source,
 		batches: map[*topology.Node][]resp.Value{}, report: func(int, string) {},
 	}
-	losses, err := backup.NewImportLosses(im.access, new(topology.View), im.pinning, false)
+	losses, err := backup.NewImportLosses(im.access, new(topology.View), im.pinning)
 	require.NoError(t, err)
 	defer losses.Close()
 	im.losses = losses
