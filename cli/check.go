@@ -22,8 +22,8 @@ var checkSubcommand = subcommand{
 and writes, would survive the loss of its primary, and can save its data, and
 that the nodes agree on slots, users, functions and important settings. It also
 tries the address that clients get for each node, with its certificate. Each
-finding has its cause and a way to repair it.
-docs/reference/health.md lists them.
+finding has its cause and a way to repair it. docs/reference/health.md lists
+them. It warns of users, libraries and settings that a restart would lose.
 
 A state that may be deliberate, such as a shard without replicas or a running
 reshard, is a warning. A problem that may be momentary is reported only if it
@@ -103,7 +103,7 @@ func runCheck(s *session) (any, error) {
 	misleading, unusable := s.EndpointProblems(v)
 	found = slices.Concat(found, votersLost, differences, misleading)
 	warnings := slices.Concat(exposed, unusable, v.ZoneWarnings(), votersWeak, risks, v.DurabilityWarnings(shards),
-		archiveWarnings, v.RegionSettingWarnings())
+		archiveWarnings, v.RegionSettingWarnings(), v.UnsavedProblems(v.Alive()))
 	if len(found) == 0 { // This reads keys, and an unhealthy shard may hold those replies.
 		leftOver, syncing := datasync.ShiftedTTLs(v)
 		found, warnings = leftOver, append(warnings, syncing...)

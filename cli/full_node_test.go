@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/observe/health"
 	"clusternode/internal/testing/testrun"
 )
 
@@ -42,5 +43,5 @@ func TestFullClusterCanBeManaged(t *testing.T) {
 	require.Equal(t, "1", replicas.Str)
 
 	must("call", d.addr(), "CONFIG", "SET", "maxclients", "100")
-	require.NotContains(t, run(t, "check", d.addr()).out, "maxclients")
+	require.NotContains(t, run(t, "check", d.addr(), "--json").out, `"`+string(health.MaxClients)+`"`)
 }

@@ -98,8 +98,9 @@ type options struct {
 	sharded        bool
 	tenantSettings []string // names and values
 
-	exec string
-	skip []string
+	exec           string
+	skip           []string
+	discardUnsaved bool
 
 	rotate  rotateOptions
 	restore restoreOptions
@@ -303,6 +304,8 @@ var optionTable = []option{
 		o.skip = append(o.skip, strings.Split(v, ",")...)
 		return nil
 	}},
+	{[]string{"discard-unsaved"}, "", "accept the loss of users, libraries and settings that exist only in memory",
+		flagTo(func(o *options) *bool { return &o.discardUnsaved })},
 	{[]string{"new-file"}, "FILE", "read the new value from this file; - is standard input", textTo(func(o *options) *string { return &o.rotate.file })},
 	{[]string{"finish"}, "", "switch to the new value and remove the old one", flagTo(func(o *options) *bool { return &o.rotate.finish })},
 	{[]string{"no-save"}, "", "do not write the nodes' files; print what to save there", flagTo(func(o *options) *bool { return &o.rotate.noSave })},

@@ -23,6 +23,10 @@ address, its ID and its cluster-announce-human-nodename. Nothing runs if such a
 value starts with a dash or a dot, or has other characters than letters, digits
 and _ : . -
 
+Nothing is restarted while users, function libraries or settings exist only in
+the memory of a node. The error lists them. No file is rewritten, and edits of
+the files take effect.
+
 The next node follows when the node runs a new process and the cluster is
 healthy: all nodes agree, replicas are synchronized and in sync, and all voters
 are reachable. The autopilot is not needed. The first failure stops the run, and
@@ -32,7 +36,7 @@ The run also waits for search indexes that a node is building, regardless of
 --timeout, while the build makes progress.`,
 	example: "clusternode cluster restart 10.0.0.1:7000 \\\n" +
 		"    --exec 'ssh {host} sudo systemctl restart clusternode@{name}'",
-	options: []string{"exec", "skip", "dry-run", "timeout", "force", "yes"},
+	options: []string{"exec", "skip", "dry-run", "timeout", "force", "discard-unsaved", "yes"},
 	means: map[string][2]string{
 		"timeout": {"MILLISECONDS", "limit of each command and each wait (default 600000)"},
 		"force":   {"", "accept an outage, as for a primary without a replica"},
@@ -56,6 +60,7 @@ func runRestart(s *session) (any, error) {
 		return nil, topology.Usagef("--exec: %v", err)
 	}
 	o := rolling.Options{Command: command, Timeout: 10 * time.Minute, Force: s.o.force, Skip: s.o.skip, Output: s.std.Err, Progress: func(text string) { s.out.sayf("%s", text) }}
+	o.DiscardUnsaved = s.o.discardUnsaved
 	if s.given("timeout") {
 		o.Timeout = s.o.timeout
 	}

@@ -23,7 +23,11 @@ type Config struct {
 	overrides map[*Directive]override
 	// currentUsers gives Rewrite the "user" lines; nil: they stay.
 	currentUsers func() []User
+	// saved has the earlier value of each directive that Change has set, until the files are seen to have the new one.
+	saved map[*Directive]Value
 	// What Load found; constant afterwards.
+	args    []string // the command line
+	stdin   string   // the configuration from standard input
 	file    string   // absolute path, "" if none
 	renames []Rename // rename-command, in order
 	users   []User   // "user" lines, in order

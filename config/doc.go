@@ -49,7 +49,8 @@
 //     archive.go have further validation.
 //   - load.go reads files, and args.go the command line. get.go, set.go and rewrite.go implement
 //     CONFIG, and override.go the overrides. load_derived.go computes values that depend on the
-//     machine, and autopilot.go changes the mode of the autopilot.
+//     machine, and autopilot.go changes the mode of the autopilot. unsaved.go finds the changes that
+//     a restart would undo.
 //   - sentinel.go changes some defaults in sentinel mode and collects the "sentinel" lines.
 //     sentinel_rewrite.go saves a sentinel's state.
 package config

@@ -59,6 +59,7 @@ func (c *Config) Load(args []string, stdin io.Reader) (warnings []string, err er
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	l := &loader{c: c}
+	c.args = slices.Clone(args)
 	cmd := parseArgs(args)
 	if cmd.sentinel {
 		c.enterSentinelMode()
@@ -119,7 +120,8 @@ func (l *loader) join(cmd commandLine, stdin io.Reader) ([]segment, error) {
 		if err != nil {
 			return nil, wordingf("Fatal error, can't read the configuration from stdin: %v", err)
 		}
-		all = append(all, segment{"stdin", string(b)})
+		l.c.stdin = string(b)
+		all = append(all, segment{"stdin", l.c.stdin})
 	}
 	if cmd.options != "" {
 		all = append(all, segment{"command line", "\n" + cmd.options})

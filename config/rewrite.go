@@ -46,6 +46,7 @@ func (c *Config) Rewrite() error {
 			c.origins[d.index].derived = nil
 		}
 	}
+	c.unsaved() // This forgets the saved changes, so that a later edit of the file does not look like one.
 	return nil
 }
 

@@ -33,6 +33,10 @@ func (e *SetError) Error() string {
 func (c *Config) Set(pairs []Pair, loopback bool) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	return c.set(pairs, loopback)
+}
+
+func (c *Config) set(pairs []Pair, loopback bool) error {
 	ds, err := c.mayChange(pairs, loopback)
 	if err != nil {
 		return err

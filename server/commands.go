@@ -109,7 +109,7 @@ func (c configStore) Set(x *core.Ctx, pairs []config.Pair) error {
 		defer c.s.net.stoppedSet.Store(false)
 	}
 	defer c.s.access.DeferRequirepass(pairs)()
-	if err := c.Config.Set(pairs, connOf(x).local()); err != nil {
+	if err := c.Config.Change(pairs, connOf(x).local()); err != nil {
 		return err
 	}
 	for _, p := range pairs {

@@ -51,6 +51,7 @@ func (s *Server) handleInfo(x *core.Ctx) {
 type infoHost struct{ *collector }
 
 func (h infoHost) Stall() string                        { return h.s.stall() }
+func (h infoHost) UnsavedUsers() []string               { return h.s.access.Unsaved() }
 func (h infoHost) Health(isReplica bool) *health.Report { return h.s.health(isReplica) }
 
 func (h infoHost) TimeOverMaxmemory() (total, current time.Duration) { return h.s.timeOverLimit() }

@@ -33,6 +33,8 @@ type Store struct {
 	deferred    atomic.Bool
 	requirepass atomic.Pointer[string] // the value that was applied last
 	rewritten   []*User                // what userLines returned last; guarded by setting
+
+	saved atomic.Pointer[userRules] // the local users when they were last known to equal the files
 }
 
 // Open creates the users of the configuration.
@@ -61,15 +63,22 @@ func (s *Store) Open(cfg *config.Config, log *redislog.Logger, table *core.Table
 		}
 		return nil
 	}
-	var users []*User
-	for _, line := range cfg.Users() {
-		var err error
-		if users, err = Declare(s.Users.Options(), users, line.Name, line.Rules); err != nil {
-			return line.Fault(err)
-		}
+	users, err := s.declaredIn(cfg)
+	if err != nil {
+		return err
 	}
 	cfg.RewriteUsersFrom(s.userLines)
 	return s.replaceUsers(users)
+}
+
+// declaredIn returns the users of the "user" lines.
+func (s *Store) declaredIn(cfg *config.Config) (users []*User, err error) {
+	for _, line := range cfg.Users() {
+		if users, err = Declare(s.Users.Options(), users, line.Name, line.Rules); err != nil {
+			return nil, line.Fault(err)
+		}
+	}
+	return users, nil
 }
 
 // apply calls f now and after each change of the directive.
@@ -115,6 +124,7 @@ func (s *Store) RewriteConfig() error {
 	err := s.cfg.Rewrite()
 	if err == nil && s.file == "" {
 		s.Users.noteSaved(s.rewritten)
+		s.saved.Store(new(s.rulesOf(s.rewritten, *s.requirepass.Load())))
 	}
 	return err
 }
@@ -126,6 +136,7 @@ func (s *Store) replaceUsers(users []*User) error {
 	if err := s.Users.Replace(users, password); err != nil {
 		return err
 	}
+	s.saved.Store(new(s.rulesOf(users, password)))
 	if u := s.Users.Default().User(); password != "" && u.Enabled() && (u.NoPass() || !u.Accepts([]byte(password))) {
 		s.log.Warning("The directive 'requirepass' has no effect: the ACL rules of the default user replace it. Check them with ACL GETUSER default")
 	}
@@ -164,6 +175,7 @@ func (s *Store) saveACLFile() error {
 	err := s.writeACLFile(FormatFile(users))
 	if err == nil {
 		s.Users.noteSaved(users)
+		s.saved.Store(new(s.rulesOf(users, *s.requirepass.Load())))
 	}
 	return err
 }

@@ -5,5 +5,6 @@
 // same node ID reports another run ID.
 //
 // Start reading at restart.go. template.go keeps what the nodes announce from being interpreted by a shell.
+// unsaved.go stops a run that would lose users, libraries or settings.
 // databases.go has the exception to the health rule that a run needs to add databases.
 package rolling

@@ -34,6 +34,8 @@ type Options struct {
 	Skip     []string      // IDs, ID prefixes or addresses of nodes that need no restart
 	Output   io.Writer     // gets what the command prints
 	Progress func(text string)
+
+	DiscardUnsaved bool // accept the loss of users, libraries and settings that exist only in memory
 }
 
 // Node is one node of a rolling restart.
@@ -49,7 +51,8 @@ type Node struct {
 	Version    string `json:"version,omitempty"` // after the restart
 
 	host, port, runID string
-	urgent            bool // it cannot replicate until it restarts
+	urgent            bool              // it cannot replicate until it restarts
+	volatile          topology.Volatile // just before its restart
 }
 
 // Restart is a planned rolling restart.
@@ -108,6 +111,9 @@ func Plan(s *topology.Access, addr string, o Options) (*Restart, error) {
 		if err := r.checkSpared(v, n); err != nil && !r.node(n.ID).Skipped {
 			return nil, err
 		}
+	}
+	if err := r.checkSaved(v); err != nil {
+		return nil, fmt.Errorf("nothing was restarted, because %w", err)
 	}
 	return r, nil
 }
@@ -235,7 +241,10 @@ func (r *Restart) restart(n *Node) error {
 	if err != nil {
 		return err
 	}
-	v.Close()
+	defer v.Close()
+	if err := r.checkKept(v, n); err != nil {
+		return err
+	}
 	r.o.Progress(fmt.Sprintf("%s has restarted with version %s, and the cluster is healthy.", n.Address, n.Version))
 	return nil
 }
@@ -251,6 +260,10 @@ func (r *Restart) demote(n *Node) error {
 		now, err := member(v, n)
 		if err == nil {
 			err = r.checkSpared(v, now)
+		}
+		if err == nil {
+			err = r.checkSaved(v) // A client may have changed something since the plan.
+			n.volatile = now.ReadVolatile()
 		}
 		if err == nil && roleOf(now) == "primary" {
 			next = v.PlannedSuccessor(now)

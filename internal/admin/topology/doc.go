@@ -14,7 +14,7 @@
 // voters.go reads who votes, and risks.go judges that. shared.go reads the shared state.
 // regions.go reads the regions and the standbys, and regions_*.go summarize, judge, switch and promote them.
 // election.go predicts whether a lost primary will be replaced. refusing.go reads nodes that are loading.
-// password.go describes a node that refuses the login.
+// unsaved*.go find what a restart loses. password.go describes a node that refuses the login.
 // form.go creates a cluster, members.go changes its members, and settle.go waits until the nodes agree.
 //
 // Start reading at view.go.

@@ -73,6 +73,7 @@ const (
 	NoReplica        Kind = "no-replica"
 	ReplacedNode     Kind = "replaced-node"
 	SettingsDiffer   Kind = "settings-differ"
+	Unsaved          Kind = "unsaved-changes"
 	UsersDiffer      Kind = "users-differ"
 	FunctionsDiffer  Kind = "functions-differ"
 	DatabasesDiffer  Kind = "databases-differ"
@@ -538,6 +539,9 @@ var Catalog = []State{
 	// One of the directives below differs.
 	// Repair: CONFIG SET.
 	{Kind: SettingsDiffer, Warning: true, Compared: true, Alert: "ClusternodeNodesDiffer"},
+	// A restart would lose users, function libraries or settings that exist only in memory.
+	// Repair: CONFIG REWRITE, ACL SAVE or an AOF.
+	{Kind: Unsaved, Warning: true, Compared: true},
 	// The ACL users differ.
 	// Repair: ACL SETUSER.
 	// Note: The alert does not compare passwords.

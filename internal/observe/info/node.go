@@ -97,6 +97,8 @@ type Host interface {
 
 	// Health checks the node, as a replica or as a primary. It works during a stall.
 	Health(isReplica bool) *health.Report
+	// UnsavedUsers returns the names of the users that a restart would change. It may read files.
+	UnsavedUsers() []string
 	// Stall returns why the node cannot execute commands, or "" if it can.
 	Stall() string
 	// Shutdown reports whether a shutdown is in progress, and how many milliseconds its current wait has left.

@@ -27,6 +27,7 @@ var nodeTable = metrics.New("redis",
 	keyspaceSection,
 	healthSection,
 	healthSeries,
+	unsavedSection,
 	prometheusSection,
 )
 
