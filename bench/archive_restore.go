@@ -53,7 +53,7 @@ func (c *config) archiveRestore() error {
 		if err != nil {
 			return err
 		}
-		if _, err := source.do("CLIENT", "UNPAUSE"); err != nil {
+		if _, err := source.do("CONFIG", "SET", "min-replicas-to-write", "0"); err != nil {
 			return err
 		}
 		for _, options := range []string{"", " --max-memory 80mb"} {

@@ -49,7 +49,7 @@ func TestCheckFindsTheTTLsOfAKilledSync(t *testing.T) {
 		require.Regexp(t, `tenant jobs has TTLs .* key "k" of database 3`, problems[0].Text)
 
 		g.must(sync + " --cutover")
-		source.on(source.servers[0], "CLIENT UNPAUSE")
+		source.reopen()
 		require.Empty(t, slices.Concat(check()))
 	}
 }

@@ -207,7 +207,8 @@ func TestSyncOfDataThatFitsOnlyCompressed(t *testing.T) {
 	plain := startSmallSide(t, 0, "--maxmemory", "18mb")
 	require.Regexp(t, "for its slots, but.*nothing was changed", sync(plain, target).err)
 
-	source.on(source.servers[0], "CLIENT UNPAUSE; ACL SETUSER u on >pw ~* &* +@all -randomkey")
+	source.reopen()
+	source.on(source.servers[0], "ACL SETUSER u on >pw ~* &* +@all -randomkey")
 	got = sync(target, source, "--replace", "--from-user", "u", "--from-pass", "pw")
 	require.Zero(t, got.status, got)
 	require.Contains(t, got.out+got.err, "the compressed size is unknown")

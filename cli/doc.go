@@ -19,7 +19,7 @@
 //	restart                         rolling
 //	rotate-password, rotate-secret  rotate
 //	scale, autopilot                scale
-//	sync                            datasync
+//	sync, allow-writes              datasync
 //	tenant                          tenants
 //	watch, events, slowlog          monitor
 //

@@ -94,10 +94,10 @@ func TestMoveFromAManagedCluster(t *testing.T) {
 		"no INFO at all":           {announced: byIP, hidden: optionalInfo},
 	} {
 		t.Run(name, func(t *testing.T) {
-			defer source.onPrimaries("CLIENT", "UNPAUSE")
+			defer source.reopen()
 			_, url, _ := s.serve(t, source)
 			require.Contains(t, run(t, "assess", url, "--json").out, `"shards": 3`)
-			succeed(t, "sync", target.addr(), "--from", url, "--cutover", "--yes", "--replace")
+			succeed(t, "sync", target.addr(), "--from", url, "--cutover", "--watch-source", "0", "--yes", "--replace")
 			require.Equal(t, "30", target.do(target.servers[0], "DBSIZE").Str)
 			succeed(t, "compare", url, target.addr())
 			require.Contains(t, run(t, "import", target.addr(), "--from", url).err, "a cluster node")
@@ -127,7 +127,7 @@ func TestSyncFollowsAFailoverBehindAConfigurationEndpoint(t *testing.T) {
 	source, target := startSyncSide(t, 3, 1), startSyncSide(t, 0, 0)
 	_, url, _ := service{announced: byIP, certificate: "{endpoint}"}.serve(t, source)
 	stop := source.write()
-	r := startSync(t, target, &syncSide{front: url, servers: source.servers}, "--cutover")
+	r := startSync(t, target, &syncSide{front: url, servers: source.servers}, "--cutover", "--watch-source", "0")
 	r.sayYes()
 	r.await("estimate", "")
 	source.failOver()
@@ -151,7 +151,7 @@ func TestSyncFollowsAPrimaryEndpoint(t *testing.T) {
 		require.Contains(t, run(t, "sync", target.addr(), "--from", url).err, "is a replica")
 
 		testDNS.Set(name, ips[0])
-		r := startSync(t, target, &syncSide{front: url, servers: source.servers}, "--cutover")
+		r := startSync(t, target, &syncSide{front: url, servers: source.servers}, "--cutover", "--watch-source", "0")
 		r.sayYes()
 		r.await("estimate", "")
 		source.on(second, "REPLICAOF NO ONE; SET after 1")
@@ -178,11 +178,12 @@ func TestMovesWithoutASectionOfInfo(t *testing.T) {
 			doAll(t, hosted.servers[0], data)
 			succeed(t, "import", cluster.Addr, "--from", url, "--yes", "--copy", "--replace")
 			succeed(t, "compare", url, cluster.Addr, "--ttl-tolerance", "60000")
-			succeed(t, "sync", own.addr(), "--from", url, "--cutover", "--yes", "--replace")
+			succeed(t, "sync", own.addr(), "--from", url, "--cutover", "--watch-source", "0", "--yes", "--replace")
 			requireSameData(t, hosted, own)
-			doAll(t, hosted.servers[0], "CLIENT UNPAUSE; SELECT 5; SET outdated 1")
+			hosted.reopen()
+			doAll(t, hosted.servers[0], "SELECT 5; SET outdated 1")
 
-			back := run(t, "sync", url, "--from", own.addr(), "--cutover", "--yes", "--replace")
+			back := run(t, "sync", url, "--from", own.addr(), "--cutover", "--watch-source", "0", "--yes", "--replace")
 			if hidden[0] == "Server" {
 				require.Contains(t, back.err, "has no run_id")
 			} else {
@@ -190,7 +191,7 @@ func TestMovesWithoutASectionOfInfo(t *testing.T) {
 				requireSameData(t, hosted, own)
 			}
 			require.Equal(t, hidden[0] == "Memory", strings.Contains(back.out, "does not report its maxmemory"))
-			doAll(t, own.servers[0], "CLIENT UNPAUSE")
+			own.reopen()
 			doAll(t, cluster, "FLUSHALL")
 		})
 	}

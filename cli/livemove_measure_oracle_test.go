@@ -115,7 +115,7 @@ func TestMeasureScan(t *testing.T) {
 		usage := p.cmd.ProcessState.SysUsage().(*syscall.Rusage)
 		t.Logf("%s: outage %d ms; peak resident memory of sync %.1f MiB (target: under 256), CPU %.1f s",
 			method, drain, float64(usage.Maxrss)/(1<<10), (p.cmd.ProcessState.UserTime() + p.cmd.ProcessState.SystemTime()).Seconds())
-		onAll(t, source, "CLIENT", "UNPAUSE")
+		succeed(t, "allow-writes", source[0].Addr)
 		for _, s := range target {
 			s.Crash()
 		}

@@ -163,7 +163,7 @@ type syncProcess struct {
 
 // startSyncProcess answers the first question.
 func startSyncProcess(t *testing.T, target, source string, options ...string) *syncProcess {
-	args := []string{"cluster", "sync", target, "--from", source, "--cutover", "--pause", "600000", "--json"}
+	args := []string{"cluster", "sync", target, "--from", source, "--cutover", "--pause", "600000", "--watch-source", "0", "--json"}
 	p := &syncProcess{cmd: exec.Command(serverBinary(t, "ours").Path, append(args, options...)...), events: make(chan syncEvent, 1<<16)}
 	var stderr strings.Builder
 	p.cmd.Stderr = &stderr
@@ -298,7 +298,6 @@ func TestLiveMoveAndBack(t *testing.T) {
 			requireMoved(t, old[0], ours[0])
 			requireNoImportMode(t, ours)
 
-			onAll(t, old, "CLIENT", "UNPAUSE")
 			load = startMixedLoad(t, writes, ours)
 			load.await(t, 300)
 			back := startSyncProcess(t, old[0].Addr, ours[0].Addr, "--replace")

@@ -63,7 +63,7 @@ func TestToolsPlacePinnedKeys(t *testing.T) {
 		r.sayYes()
 		r.await("cutover", "")
 		require.Zero(t, r.wait())
-		from.onPrimaries("CLIENT", "UNPAUSE")
+		from.reopen()
 		requireSameData(t, from, to)
 	}
 
@@ -88,7 +88,7 @@ func TestSyncMapsDatabases(t *testing.T) {
 		require.Contains(t, run(t, "sync", cluster.addr(), "--from", source.addr(), "--map-db", pairs, "--yes").err, want)
 	}
 
-	r := startSync(t, cluster, source, "--cutover", "--replace", "--map-db", "0=1")
+	r := startSync(t, cluster, source, "--cutover", "--watch-source", "0", "--replace", "--map-db", "0=1")
 	r.sayYes()
 	r.await("synced", "")
 	source.on(from, `MULTI; LMOVE queue active LEFT RIGHT; HSET unacked j1 x; SELECT 5; INCR other; SELECT 0; SUNIONSTORE s x y; EXEC;

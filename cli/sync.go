@@ -20,8 +20,8 @@ var syncSubcommand = subcommand{
 	description: `Copies the keys, TTLs and function libraries of the source into the empty
 cluster at HOST:PORT, and then replicates its writes until interrupted. Either
 side may be Redis, Valkey or clusternode, with any number of shards. It
-continues after lost connections and failovers. Do not reshard the source or
-write to the target meanwhile.
+continues after lost connections and failovers. It fails if the source is
+resharded, or if a client writes to the copied databases of the target.
 
 If the source withholds PSYNC, as managed services do, or is older than Redis
 7.0, sync copies with SCAN and copies changed keys again. --rate limits the
@@ -32,8 +32,10 @@ writes on the source, applies the last ones, and says when to switch clients.
 Without PSYNC, it compares all keys during the pause, and estimates that time
 first. If the source withholds CLIENT PAUSE, you must stop its writers.
 --yes answers both questions, so the cutover starts without further notice.
-Writes to the source after the pause are not copied. With --watch-source, sync
-keeps running after the cutover, and fails when the source runs such a write.
+
+If all databases have moved and the source allows CONFIG SET, it then refuses
+writes, until allow-writes or a sync back. Otherwise sync keeps running until
+after the pause, and fails when a client writes to the source's copied data.
 
 Without --cutover, stop the source's writers and then interrupt sync. It copies
 their last writes before it exits. Without PSYNC, that takes one more pass.
@@ -67,7 +69,15 @@ source, and the other connection options to the target.`,
 type syncOptions struct {
 	method        datasync.Method
 	notifications bool
-	watchSource   time.Duration
+	watchSource   *time.Duration
+}
+
+func setWatchSource(o *options, v string) error {
+	o.sync.watchSource = new(time.Duration)
+	if v == "0" {
+		return nil
+	}
+	return millisecondsTo(func(o *options) *time.Duration { return o.sync.watchSource })(o, v)
 }
 
 func setMethod(o *options, v string) error {
@@ -102,7 +112,7 @@ func runSync(s *session) (any, error) {
 		return nil, topology.Usagef("--from HOST:PORT is required: specify a node of the source")
 	case s.o.pause != 0 && !s.o.cutover:
 		return nil, topology.Usagef("--pause requires --cutover")
-	case s.o.sync.watchSource != 0 && !s.o.cutover:
+	case s.o.sync.watchSource != nil && !s.o.cutover:
 		return nil, topology.Usagef("--watch-source requires --cutover")
 	}
 	sourceWho, err := s.o.sourceCredentials()
@@ -133,8 +143,8 @@ func runSync(s *session) (any, error) {
 	case err != nil:
 		report.failed(err)
 	case cutover != nil:
-		report.cutover(describeTenant(s.o.scope.Tenant, s.args[0]), cutover.Drain, cutover.PauseEnds)
-		if s.o.sync.watchSource != 0 {
+		report.cutover(describeTenant(s.o.scope.Tenant, s.args[0]), cutover, allowWritesCommand(&s.o, s.std.Getenv))
+		if !cutover.WatchEnds.IsZero() {
 			err = report.watchSource(cutover)
 		}
 	case s.o.cutover:
@@ -148,18 +158,23 @@ func runSync(s *session) (any, error) {
 
 // confirmSync checks both sides and asks before the copy.
 func (s *session) confirmSync(y *datasync.Syncer, sourceWho client.Credentials, report *syncReport) error {
-	keys, existing, err := y.Prepare()
-	if err != nil {
-		return err
+	confirmed := false
+	confirm := func(keys, existing int) error {
+		for _, text := range syncWarnings(&s.Access, &s.o, s.args[0], sourceWho) {
+			report.Notice(text)
+		}
+		question := fmt.Sprintf("Copy %s from %s to %s", errtext.Count(keys, "key"), describeTenant(s.o.scope.FromTenant, s.o.from), describeTenant(s.o.scope.Tenant, s.args[0]))
+		if existing > 0 {
+			question += fmt.Sprintf(", and delete its %s", errtext.Count(existing, "key"))
+		}
+		confirmed = true
+		return s.confirm(question + "?")
 	}
-	for _, text := range syncWarnings(&s.Access, &s.o, s.args[0], sourceWho) {
-		report.Notice(text)
+	keys, existing, err := y.Prepare(confirm)
+	if err == nil && !confirmed {
+		err = confirm(keys, existing)
 	}
-	question := fmt.Sprintf("Copy %s from %s to %s", errtext.Count(keys, "key"), describeTenant(s.o.scope.FromTenant, s.o.from), describeTenant(s.o.scope.Tenant, s.args[0]))
-	if existing > 0 {
-		question += fmt.Sprintf(", and delete its %s", errtext.Count(existing, "key"))
-	}
-	if err := s.confirm(question + "?"); err != nil || !s.asked {
+	if err != nil || !s.asked {
 		return err
 	}
 	return y.Recheck()

@@ -133,6 +133,6 @@ func TestSyncCarriesFlushSlot(t *testing.T) {
 		r.sayYes()
 		require.Equal(t, 1, r.await("cutover", "").Shards[0].Copies)
 		requireSameData(t, source, target)
-		source.on(source.servers[0], "CLIENT UNPAUSE")
+		source.reopen()
 	}
 }

@@ -50,6 +50,7 @@ func TestSyncSurvivesFailures(t *testing.T) {
 		require.NotContains(t, target.do(s, "CONFIG", "GET", "import-mode").String(), "yes")
 	}
 	for _, s := range source.servers {
-		source.do(s, "CLIENT", "UNPAUSE")
+		require.Contains(t, source.do(s, "CONFIG", "GET", "min-replicas-to-write").String(), "1000000")
 	}
+	source.reopen()
 }

@@ -62,7 +62,7 @@ func TestInterruptedSyncCopiesSketchesAgain(t *testing.T) {
 	r := startSync(t, target, source, "--yes")
 	r.await("synced", "")
 	source.on(source.servers[0], "TOPK.ADD top a")
-	target.on(target.servers[0], "TOPK.ADD top b")
+	target.on(target.servers[0], "CLIENT IMPORT-WATCH drift ON; TOPK.ADD top b")
 	r.interrupt()
 	require.Empty(t, r.await("stopped", "").Warnings)
 	require.Zero(t, r.wait())

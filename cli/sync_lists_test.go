@@ -13,7 +13,7 @@ func TestSyncWarnsIfOnlyTheSourceCompressesLists(t *testing.T) {
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
 	sync := func() string {
-		source.on(source.servers[0], "CLIENT UNPAUSE")
+		source.reopen()
 		got := run(t, "sync", target.addr(), "--from", source.addr(), "--cutover", "--yes", "--replace")
 		require.Zero(t, got.status, got)
 		return got.out + got.err

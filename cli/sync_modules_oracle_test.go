@@ -74,7 +74,7 @@ func TestEveryTypeMoves(t *testing.T) {
 		require.Empty(t, r.await("cutover", "").Warnings)
 		require.Zero(t, r.wait())
 		requireSameData(t, source, target)
-		source.onPrimaries("CLIENT", "UNPAUSE")
+		source.reopen()
 		for rule := range 15 {
 			for _, key := range []string{"{samples}", "{counter}"} {
 				open := []any{"TS.GET", key + strconv.Itoa(rule), "LATEST"}

@@ -20,6 +20,7 @@ type syncEvent struct {
 	DrainMS   *int64                   `json:"drain_ms,omitempty"`
 	OutageMS  *int64                   `json:"outage_ms,omitempty"`
 	PauseEnds time.Time                `json:"pause_ends,omitzero"`
+	Allow     string                   `json:"allow_writes_command,omitempty"` // if the source refuses writes
 	Warnings  []string                 `json:"warnings,omitempty"`
 	Indexes   []string                 `json:"indexes_left_out,omitempty"`
 	Shards    []datasync.ShardProgress `json:"shards"`
@@ -143,10 +144,20 @@ func (r *syncReport) failed(err error) {
 	r.emit(syncEvent{Event: "error", Error: safetext.HideCredentials(err.Error())}, func() {})
 }
 
-func (r *syncReport) cutover(target string, drain time.Duration, pauseEnds time.Time) {
-	ms := drain.Milliseconds()
-	r.finish(syncEvent{Event: "cutover", DrainMS: &ms, PauseEnds: pauseEnds.UTC().Truncate(time.Millisecond)}, func() {
-		r.out.okf("The target has every write of the source (drained in %v).", drain.Round(time.Millisecond))
+// cutover reports a successful cutover. allow is the command that lifts the source's refusal of writes.
+func (r *syncReport) cutover(target string, c *datasync.Cutover, allow string) {
+	pauseEnds := c.PauseEnds
+	e := syncEvent{Event: "cutover", DrainMS: new(c.Drain.Milliseconds()), PauseEnds: pauseEnds.UTC().Truncate(time.Millisecond)}
+	if c.Refuses {
+		e.Allow = strings.TrimSpace(allow)
+	}
+	r.finish(e, func() {
+		r.out.okf("The target has every write of the source (drained in %v).", c.Drain.Round(time.Millisecond))
+		if c.Refuses {
+			r.out.sayf("Switch the clients to %s now. The source refuses writes until it restarts. "+
+				"To abandon the move and let it accept them again, run:%s", target, allow)
+			return
+		}
 		if pauseEnds.IsZero() {
 			r.out.sayf("Start the clients on %s now. The source is not paused, and later writes to it are not copied.", target)
 			return
@@ -164,7 +175,7 @@ func (r *syncReport) watchSource(c *datasync.Cutover) error {
 		return err
 	}
 	text := "The source has run no write since the cutover. It is no longer watched."
-	if time.Now().Before(c.PauseEnds) {
+	if !c.Refuses && time.Now().Before(c.PauseEnds) {
 		text += " Its writes stay paused until " + units.FormatLocalSecond(c.PauseEnds) + "."
 	}
 	r.emit(syncEvent{Event: "stopped", Message: text}, func() { r.out.sayf("%s", text) })

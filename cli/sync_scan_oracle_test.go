@@ -408,7 +408,7 @@ func TestScanDoesNotMakeTheSourceEvict(t *testing.T) {
 		got := run(t, slices.Concat([]string{"sync", target.addr(), "--from", source.addr(), "--cutover", "--yes", "--rate", "0"}, source.restrict(rules))...)
 		require.Zero(t, got.status, got)
 		require.Equal(t, "0", serverInfo(from, "evicted_keys"), rules)
-		source.on(from, "CLIENT UNPAUSE")
+		source.reopen()
 	}
 }
 

@@ -120,7 +120,7 @@ func TestScanFollowsChanges(t *testing.T) {
 			})
 			// Nothing reports these.
 			source.on(from, "XACK s g 1; SWAPDB 3 4")
-			target.on(target.servers[0], "SET a wrong; SET extra 1")
+			target.on(target.servers[0], "CLIENT IMPORT-WATCH damage ON; SET a wrong; SET extra 1")
 			r.sayYes()
 			require.Empty(t, r.await("cutover", "").Warnings)
 			require.Zero(t, r.wait())
@@ -183,7 +183,7 @@ func TestScanCopiesLargeValuesInPages(t *testing.T) {
 		require.Zero(t, got.status, got)
 		require.Equal(t, rules == "-psync -memory", dumped.Load())
 		requireSameData(t, source, target)
-		source.on(from, "CLIENT UNPAUSE")
+		source.reopen()
 	}
 }
 
@@ -196,7 +196,8 @@ func TestCutoverWithoutPause(t *testing.T) {
 			source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
 			front := startEndpoint(t, source.addr())
 			front.terse.Store(name == "no statistics")
-			args := slices.Concat([]string{"sync", target.addr(), "--from", front.addr, "--cutover", "--replace"}, source.restrict(rules+" -client|pause"))
+			args := slices.Concat([]string{"sync", target.addr(), "--from", front.addr, "--cutover", "--replace", "--watch-source", "0"},
+				source.restrict(rules+" -client|pause -config|set"))
 			stop := source.write()
 			got := run(t, append(args, "--yes")...)
 			stop()

@@ -36,7 +36,8 @@ func TestTimeSeriesFromStandaloneToCluster(t *testing.T) {
 	require.Zero(t, r.wait())
 	requireSameData(t, source, target)
 
-	on("CLIENT UNPAUSE; TS.DELETERULE a {a}sums")
+	source.reopen()
+	on("TS.DELETERULE a {a}sums")
 	require.Equal(t, exitProblems, run(t, "compare", source.addr(), target.addr()).status, "only the rule differs")
 }
 
@@ -70,7 +71,8 @@ func TestSyncCopiesLinkedSeriesAgain(t *testing.T) {
 		"MULTI; RENAME x {a}e; RENAME {a}d {a}e; EXEC",
 		"MULTI; SELECT 1; SET x 1; RENAME x {a}s; SELECT 0; TS.ADD {a}s 15 1; TS.ADD {a}s 25 1; DEL {a}s; EXEC",
 	} {
-		source.on(source.servers[0], "CLIENT UNPAUSE; FLUSHALL; TS.CREATE {a}s; TS.CREATE {a}d; TS.CREATERULE {a}s {a}d AGGREGATION sum 10; TS.ADD {a}s 1 1; SET x 1")
+		source.reopen()
+		source.on(source.servers[0], "FLUSHALL; TS.CREATE {a}s; TS.CREATE {a}d; TS.CREATERULE {a}s {a}d AGGREGATION sum 10; TS.ADD {a}s 1 1; SET x 1")
 		r := startSync(t, target, source, "--cutover", "--replace")
 		r.sayYes()
 		r.await("synced", "")

@@ -20,7 +20,7 @@ func TestCutoverCopiesInexactSketchesAgain(t *testing.T) {
 		TDIGEST.CREATE d; TDIGEST.ADD d 1; MOVE d 1; CMS.INITBYDIM m 2 2; CMS.INCRBY m x 9999999999; SELECT 2; SET done 1`)
 	target.awaitInfo(target.servers[0], "db2", client.InfoField(source.do(source.servers[0], "INFO", "keyspace").Str, "db2"))
 	// These writes stand for the drift from a Redis source.
-	target.on(target.servers[0], "TOPK.ADD b y; SELECT 1; TOPK.ADD c z; TDIGEST.ADD d 2")
+	target.on(target.servers[0], "CLIENT IMPORT-WATCH drift ON; TOPK.ADD b y; SELECT 1; TOPK.ADD c z; TDIGEST.ADD d 2")
 	r.sayYes()
 	r.await("cutover", "")
 	require.Zero(t, r.wait())

@@ -100,6 +100,7 @@ func TestSyncPausesStandaloneReplicas(t *testing.T) {
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
 	replica := source.addReplica()
+	source.on(source.servers[0], "CONFIG SET min-replicas-max-lag 0") // It cannot refuse writes, so the pause stays.
 	r := startSync(t, target, source, "--cutover", "--yes", "--pause", "600000")
 	r.await("cutover", "")
 	source.on(replica, "REPLICAOF NO ONE")
@@ -139,7 +140,7 @@ func TestSyncDatabases(t *testing.T) {
 	requireSameData(t, source, cluster)
 	requireSameData(t, source, last)
 
-	source.on(from, "CLIENT UNPAUSE")
+	source.reopen()
 	r = startSync(t, last, source, "--cutover", "--replace")
 	r.sayYes()
 	r.await("synced", "")
@@ -148,8 +149,9 @@ func TestSyncDatabases(t *testing.T) {
 	r.await("cutover", "")
 	requireSameData(t, source, last)
 
-	source.on(from, "CLIENT UNPAUSE; FLUSHALL")
-	cluster.onPrimaries("CLIENT", "UNPAUSE")
+	source.reopen()
+	source.on(from, "FLUSHALL")
+	cluster.reopen()
 	r = startSync(t, cluster, source, "--replace", "--yes")
 	r.await("synced", "")
 	source.on(from, "SELECT 4; SET a 4")

@@ -76,6 +76,13 @@ func (d *syncSide) onPrimaries(args ...string) {
 	}
 }
 
+// reopen lets the source of a cutover accept writes again.
+func (d *syncSide) reopen() {
+	d.t.Helper()
+	succeed(d.t, "allow-writes", d.servers[0].Addr)
+	d.onPrimaries("CLIENT", "UNPAUSE")
+}
+
 func (d *syncSide) failOver() {
 	got := run(d.t, "failover", d.withRole("slave")[0].Addr, "--yes")
 	require.Zero(d.t, got.status, got)

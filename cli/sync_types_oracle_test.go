@@ -70,7 +70,7 @@ func TestVectorSetsAndArraysMove(t *testing.T) {
 		require.Empty(t, r.await("cutover", "").Warnings)
 		require.Zero(t, r.wait())
 		requireSameData(t, source, target)
-		source.onPrimaries("CLIENT", "UNPAUSE")
+		source.reopen()
 	}
 	for _, way := range ways {
 		source, target := way[0], way[1]

@@ -22,7 +22,7 @@ func TestSyncWatchesTheSource(t *testing.T) {
 			cutOver := func() *runningSync {
 				source.on(from, "SET a 1; SET soon 1 PX 500")
 				options := []string{"--cutover", "--yes", "--replace", "--pause", "10m", "--watch-source", "10m"}
-				r := startSync(t, target, source, slices.Concat(source.restrict(rules), options)...)
+				r := startSync(t, target, source, slices.Concat(source.restrict(rules+" -config"), options)...)
 				r.await("cutover", "")
 				source.on(from, "CLIENT UNPAUSE")
 				return r
@@ -56,7 +56,7 @@ func TestWatchOfTheSourceEnds(t *testing.T) {
 	args = append(args, source.restrict("-client|pause")...)
 	require.Contains(t, run(t, append(args, "--from", source.addr())...).err, "--watch-source requires --cutover")
 	terse := startEndpoint(t, source.addr())
-	require.Contains(t, run(t, append(args, "--cutover", "--from", terse.addr)...).err, "needs INFO commandstats")
+	require.Contains(t, run(t, append(args, "--cutover", "--method", "scan", "--from", terse.addr)...).err, "needs INFO commandstats")
 	require.Contains(t, run(t, append(args, "--cutover", "--from", source.addr())...).out, "no write")
 }
 

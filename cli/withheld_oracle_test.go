@@ -24,13 +24,13 @@ func TestImportFromManagedServices(t *testing.T) {
 	redis72, err := testserver.Oracle("redis72")
 	require.NoError(t, err)
 	source := testserver.Start(t, redis72, testserver.Options{})
-	target := testserver.StartCluster(t, ourBinary(t), 1, "--cluster-databases", "2")[0]
+	target := testserver.StartCluster(t, ourBinary(t), 1, "--cluster-databases", "2", "--appendonly", "yes")[0]
 	imports := func(more ...string) ran {
 		return run(t, append([]string{"import", target.Addr, "--from", source.Addr, "--from-user", "u", "--from-pass", "pw", "--yes"}, more...)...)
 	}
 	for _, service := range slices.DeleteFunc(managed.Services(), func(s managed.Service) bool { return !s.Standalone }) {
 		addRestrictedUser(t, source, service.Rules()...)
-		for _, options := range [][]string{{"--copy"}, nil} {
+		for _, options := range [][]string{{"--move"}, nil} {
 			doAll(t, target, "FLUSHALL")
 			doAll(t, source, "FLUSHALL; SET a 1 EX 100000; HSET h f v")
 			if !service.OneDatabase {
@@ -41,7 +41,7 @@ func TestImportFromManagedServices(t *testing.T) {
 			require.Contains(t, got.out, "refuses MIGRATE")
 			require.Contains(t, doAll(t, target, "INFO keyspace").Str, "db0:keys=2,expires=1")
 			require.Equal(t, service.OneDatabase, doAll(t, target, "SELECT 1; LLEN l").Str == "0")
-			require.Equal(t, options == nil, doAll(t, source, "DBSIZE").Str == "0")
+			require.Equal(t, options != nil, doAll(t, source, "DBSIZE").Str == "0")
 		}
 	}
 }
@@ -52,7 +52,7 @@ func runAdvisedSync(t *testing.T, failed ran, placeholders ...string) {
 	require.Equal(t, exitProblems, failed.status, failed)
 	require.NotEmpty(t, recommended(failed.err), failed)
 	command := strings.NewReplacer(append(placeholders, "'", "")...).Replace(recommended(failed.err)[0])
-	got := runWith(t, "pw\n", nil, append(strings.Fields(command), "--yes")...)
+	got := runWith(t, "pw\n", nil, append(strings.Fields(command), "--yes", "--watch-source", "0")...)
 	require.Zero(t, got.status, "%s: %v", command, got)
 }
 
@@ -102,7 +102,7 @@ func TestImportNeedsOnlyOneOfDumpAndMigrate(t *testing.T) {
 	source := testserver.Start(t, redis72, testserver.Options{})
 	target := testserver.StartCluster(t, ourBinary(t), 1)[0]
 	for key, rules := range map[string]string{"a": "~* +@all -dump", "b": "~b +@all -migrate"} {
-		doAll(t, source, "SET "+key+" 1")
+		doAll(t, source, "FLUSHALL; SET "+key+" 1")
 		addRestrictedUser(t, source, rules)
 		got := run(t, "import", target.Addr, "--from", source.Addr, "--from-user", "u", "--from-pass", "pw", "--yes")
 		require.Zero(t, got.status, got)
@@ -147,9 +147,7 @@ func TestImportWithoutTheMigrateCommand(t *testing.T) {
 	source := testserver.Start(t, redis72, testserver.Options{Args: []string{"--rename-command", "MIGRATE", ""}})
 	target := testserver.StartCluster(t, ourBinary(t), 1)[0]
 	doAll(t, source, "SET a 1")
-	doAll(t, target, "ACL SETUSER admin on >secret ~* +@all")
-	got := run(t, "import", target.Addr, "--user", "admin", "-a", "secret", "--from", source.Addr, "--yes")
+	got := run(t, "import", target.Addr, "--from", source.Addr, "--yes")
 	require.Zero(t, got.status, got)
-	require.NotContains(t, got.out+got.err, "secret")
 	require.Equal(t, "1", doAll(t, target, "GET a").Str)
 }

@@ -35,6 +35,9 @@ func (w *worker) runHandler(c *core.Client, spec *core.Spec, args [][]byte) {
 			w.s.repl.Strayed.Store(true)
 		}
 		w.noteCommand(spec, false)
+		if w.s.env.ImportWatches.Any() && w.meter.keys.Dirty != before {
+			w.s.env.ImportWatches.Note(c, spec, args, len(w.cx.Keys) > 0)
+		}
 		return
 	}
 	outer, size := w.pubsub.writing, e.Size()
@@ -45,6 +48,9 @@ func (w *worker) runHandler(c *core.Client, spec *core.Spec, args [][]byte) {
 		e.End(c.DB, args, w.meter.keys.Dirty != before)
 	}
 	w.noteCommand(spec, e.Size() != size)
+	if w.s.env.ImportWatches.Any() && w.meter.keys.Dirty != before {
+		w.s.env.ImportWatches.Note(c, spec, args, len(w.cx.Keys) > 0)
+	}
 	if !c.Has(core.ClientInExec) {
 		e.EndUnit()
 		if w.s.env.Usage.Load() != nil {

@@ -150,6 +150,7 @@ func (a *applier) applyStream(from *spool, start int64) error {
 				return err
 			}
 			a.update(func(st *Status) {
+				st.DB = a.out.db
 				st.Applied, st.Writes, st.Pending, st.copied = in.offset, a.writes, a.out.stale.pending(), true
 			})
 			if idle && !a.caughtUp {

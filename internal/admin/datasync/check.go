@@ -2,6 +2,7 @@ package datasync
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -26,9 +27,10 @@ type syncNode struct {
 	ofTenant  map[slots.Tenant]int64 // otherKeys by tenant
 }
 
-// Prepare checks both sides and sets up the shards. It changes nothing but the settings that a killed run has left.
-// It returns the number of keys to copy, and the number that the target has.
-func (y *Syncer) Prepare() (keys, existing int, err error) {
+// Prepare checks both sides and sets up the shards. It returns the number of keys to copy, and the number that the target
+// has. It restores the settings that a killed run has left. A target that refuses writes since a cutover cannot be
+// checked fully, so Prepare first calls confirm with those numbers, and lifts the refusal.
+func (y *Syncer) Prepare(confirm func(keys, existing int) error) (keys, existing int, err error) {
 	s := y.s
 	sourceView, standalone, err := s.LookSide(y.o.Source, y.o.SourceWho)
 	if err != nil {
@@ -48,6 +50,7 @@ func (y *Syncer) Prepare() (keys, existing int, err error) {
 		return 0, 0, proxy
 	}
 	y.target = newSyncTarget(newSide(targetView, s.Who, standalone), y.o.Settings, y.report.Notice)
+	y.target.proxied = targetView.Proxy != nil
 	if err := s.RestoreSettings(y.o.Settings, targetView); err != nil {
 		return 0, 0, err
 	}
@@ -83,13 +86,28 @@ func (y *Syncer) Prepare() (keys, existing int, err error) {
 	sources, targets = holdersOf(layout.from, sources), holdersOf(layout.to, targets)
 	s.Note("Source: %s.", describeSide(sources))
 	s.Note("Target: %s.", describeSide(targets))
-	for _, check := range []func(sources, targets []syncNode) error{
-		checkDistinct, checkVersions, y.chooseMethod, y.checkEmpty, y.checkDatabases, y.checkMemory, y.checkTenantMemory,
-		y.learnTarget, y.checkTargetCommands, y.checkIndexes, y.checkCutover, y.checkWatch, y.checkWait,
-	} {
-		if err := y.retry(func() error { return check(sources, targets) }); err != nil {
-			return 0, 0, fmt.Errorf("%w; nothing was changed", err)
+	run := func(checks ...func(sources, targets []syncNode) error) error {
+		for _, check := range checks {
+			if err := y.retry(func() error { return check(sources, targets) }); err != nil {
+				return fmt.Errorf("%w; nothing was changed", err)
+			}
 		}
+		return nil
+	}
+	err = run(checkDistinct, checkVersions, y.chooseMethod, y.checkNotMoved, y.checkEmpty, y.checkDatabases, y.checkMemory,
+		y.checkTenantMemory)
+	if err != nil {
+		return 0, 0, err
+	}
+	opened, err := y.openTarget(targets, func() error { return confirm(totalKeys(sources), totalKeys(targets)) })
+	if err == nil {
+		err = run(y.learnTarget, y.checkTargetCommands, y.checkIndexes, y.checkCutover, y.checkWhole, y.checkWatch, y.checkWait)
+	}
+	if err != nil {
+		if _, failure := y.target.change(context.WithoutCancel(y.ctx), opened, refuseWrites); failure != nil {
+			err = fmt.Errorf("%w\nHowever, the target now accepts writes: %w", err, failure)
+		}
+		return 0, 0, err
 	}
 	if y.from.Method == PSYNC {
 		y.warnOfFilterDefaults(sources, targets)

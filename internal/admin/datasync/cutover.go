@@ -22,10 +22,12 @@ const (
 // Cutover describes a successful cutover.
 type Cutover struct {
 	Drain     time.Duration // from the start of the pause until the target was ready
-	PauseEnds time.Time     // when the source accepts writes again; zero if it could not be paused
-	WatchEnds time.Time     // when Syncer.WatchSource ends
+	PauseEnds time.Time     // when the pause would end by itself; zero if the source could not be paused
+	Refuses   bool          // the source refuses writes, and is no longer paused
+	WatchEnds time.Time     // when Syncer.WatchSource ends; zero if it must not be called
 
 	pause *sourcePause
+	tails tails // with watchStream
 }
 
 // drain stops writes on the source and waits until the target has all of them. After an error the source is not paused.
@@ -206,19 +208,34 @@ func (y *Syncer) finishCutover(p *sourcePause) (*Cutover, error) {
 	ctx := context.WithoutCancel(y.ctx)
 	y.recopyInexact(y.ctx, p.began.Add(y.drainLimit()))
 	y.stopShards()
-	err := y.release(ctx)
+	err := y.requireExactTarget(ctx)
+	err = errors.Join(err, y.release(ctx))
+	refuses := false
 	if err == nil {
+		refuses = y.closeSource(ctx, p)
 		err = y.verifyDrained(ctx, p)
 	}
 	if err == nil && y.from.Pause && time.Now().After(p.ends) {
 		err = errors.New("the pause ended before the target was ready: use a longer --pause")
 	}
 	if err != nil {
+		y.reopenSource(ctx, p)
 		y.resume(p)
 		return nil, fmt.Errorf("the cutover failed: %w\nKeep the clients on the source. To start again, run sync with --replace", err)
 	}
-	watchEnds := time.Now().Add(max(time.Until(p.ends), 0) + y.o.WatchSource)
-	return &Cutover{Drain: time.Since(p.began), PauseEnds: p.ends, WatchEnds: watchEnds, pause: p}, nil
+	c := &Cutover{Drain: time.Since(p.began), PauseEnds: p.ends, Refuses: refuses, pause: p}
+	if y.watch == watchStream {
+		c.tails = y.newTails(ctx)
+	}
+	remaining := max(time.Until(p.ends), 0)
+	if refuses {
+		y.resume(p) // The writes that wait now get their error.
+		remaining = 0
+	}
+	if watch := y.watchTime(refuses); watch > 0 {
+		c.WatchEnds = time.Now().Add(remaining + watch)
+	}
+	return c, nil
 }
 
 func (y *Syncer) verifyDrained(ctx context.Context, p *sourcePause) error {

@@ -182,7 +182,11 @@ func (sh *syncShard) DialTarget(ctx context.Context, abandon func(error)) (out [
 			}
 			return nil, err
 		}
-		out = append(out, Primary{Addr: c.Addr, Slots: &targets[i].slots, Conn: c.Socket})
+		p := Primary{Addr: c.Addr, Slots: &targets[i].slots, Conn: c.Socket}
+		if start, _ := sh.y.target.writes.startOf(&targets[i]); !start.watches {
+			p.sending = sh.y.target.writes.noteSent
+		}
+		out = append(out, p)
 	}
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
@@ -263,6 +267,7 @@ func (sh *syncShard) clearNode(c *client.Conn, p *primary, index int64, only *sl
 			var deletions [][]string
 			for _, key := range keys {
 				if only.Has(layout.Source.Of(source, []byte(key))) {
+					sh.y.target.writes.noteSent("unlink")
 					deletions = append(deletions, []string{"UNLINK", key})
 				}
 			}
@@ -276,6 +281,7 @@ func (sh *syncShard) clearNode(c *client.Conn, p *primary, index int64, only *sl
 			sourcePinned && !only.Has(slots.OfDatabase(source)), targetPinned && !p.slots.Has(slots.OfDatabase(int(db.index))):
 			return nil
 		case whole, layout.keepsSlots() && commonSlots(&p.slots, only) == p.slots.Len():
+			sh.y.target.writes.noteSent("flushdb")
 			_, err := c.DoWithin(flushLimit, "FLUSHDB", "ASYNC")
 			if !client.IsForbidden(client.ErrorReply(err)) { // FLUSHDB is often disabled.
 				if layout.keepsSlots() && !sourcePinned {

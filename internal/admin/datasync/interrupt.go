@@ -40,6 +40,9 @@ func (y *Syncer) catchUp() error {
 	if err == nil { // A failover of the target may have lost what it had confirmed.
 		_, err = y.poll()
 	}
+	if err == nil {
+		err = y.requireExactTarget(y.ctx)
+	}
 	if y.ctx.Err() != nil {
 		return context.Cause(y.ctx)
 	}

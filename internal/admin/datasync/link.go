@@ -45,6 +45,7 @@ type link struct {
 	fail func(error) // abandons the copy
 
 	differs func(Difference, []byte)
+	sending func(name string) // may be nil
 
 	queued []string // the commands of the open transaction; only readReplies uses it
 
@@ -54,7 +55,7 @@ type link struct {
 }
 
 func newLink(p Primary, bufferSize int, fail func(error), differs func(Difference, []byte)) *link {
-	l := &link{addr: p.Addr, conn: p.Conn, fail: fail, differs: differs, next: new(batch), sent: make(chan *batch, 2), free: make(chan *batch, 4)}
+	l := &link{addr: p.Addr, conn: p.Conn, sending: p.sending, fail: fail, differs: differs, next: new(batch), sent: make(chan *batch, 2), free: make(chan *batch, 4)}
 	l.w = bufio.NewWriterSize(l, bufferSize)
 	return l
 }
@@ -86,6 +87,9 @@ func (l *link) lost(err error) error {
 func (l *link) command(name string, key []byte, args int64) {
 	if len(l.next.commands) >= batchCommands {
 		l.flush()
+	}
+	if l.sending != nil { // A full buffer is sent before flush.
+		l.sending(name)
 	}
 	b := l.next
 	b.keys = append(b.keys, shown(key)...)

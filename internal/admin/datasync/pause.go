@@ -31,6 +31,7 @@ type sourcePause struct {
 	copies    int         // of all shards, when it began
 	counts    writeCounts // nil if they are not needed or not known
 	addrs     []string    // of all paused nodes
+	refusing  []string    // the nodes on which this cutover has turned on the refusal of writes
 
 	mu   sync.Mutex // guards ends, and is held while the pause is renewed
 	ends time.Time  // No primary resumes before this. It is zero without CLIENT PAUSE.
@@ -48,7 +49,7 @@ func (y *Syncer) stopWrites(sources []primary) (p *sourcePause, err error) {
 	for _, sh := range y.shards {
 		sh.engine.throttle.lift(true)
 	}
-	if y.from.Method == Scan || !y.from.Pause || y.o.WatchSource > 0 {
+	if y.from.Method == Scan || !y.from.Pause || y.watch == watchCounters {
 		p.counts, err = y.countWrites(y.ctx, primaryAddrs(sources))
 	}
 	return p, err
@@ -120,7 +121,7 @@ func (y *Syncer) keepPaused(parent context.Context, p *sourcePause) (_ context.C
 	return ctx, func() { cancel(nil); renewing.Wait() }
 }
 
-// resume ends the pause after a failed cutover.
+// resume ends the pause.
 func (y *Syncer) resume(p *sourcePause) {
 	for _, sh := range y.shards {
 		sh.engine.throttle.lift(false)

@@ -69,6 +69,8 @@ type Primary struct {
 	Addr  string
 	Slots *slots.Set
 	Conn  net.Conn
+
+	sending func(name string) // is told of each command; may be nil
 }
 
 // Target describes what the target's nodes accept. All shards share it.
@@ -117,6 +119,7 @@ type Status struct {
 	Start         int64 // replication offset of its snapshot
 	Received      int64 // replication offset received
 	Applied       int64 // replication offset that the target has confirmed; 0 until the snapshot is applied
+	DB            int64 // that the stream has selected at Applied
 	Writes        int64 // commands up to Applied that changed data
 	Pending       int64 // keys that must be copied again
 	DelayedBytes  int64 // of the large values among them

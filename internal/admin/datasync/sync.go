@@ -36,8 +36,9 @@ type Options struct {
 	AskAgain  bool          // if the writers have not stopped; otherwise sync fails
 	Confirmed bool          // cut over without Reporter.AskCutover
 	Pause     time.Duration // of writes on the source, at the cutover
-	// WatchSource is how long [Syncer.WatchSource] runs after the pause has ended; 0 if it will not be called.
-	WatchSource time.Duration
+	// WatchSource is how long [Syncer.WatchSource] runs after the pause has ended. If it is nil, only a source that does
+	// not refuse writes is watched, for DefaultWatch.
+	WatchSource *time.Duration
 
 	Retries  *client.RetryPolicy // for the checks, and for ending the pause
 	Settings *topology.SettingLog
@@ -66,6 +67,8 @@ type Syncer struct {
 	sourceSettings changedSettings
 	passes         passes
 	countsWrites   bool // the source has statistics that show writes
+	movesWhole     bool // no database or tenant stays on the source
+	watch          watchMethod
 
 	mu          sync.Mutex // guards differences, skipped and warnings
 	differences []Difference
@@ -259,7 +262,11 @@ func (y *Syncer) poll() ([]primary, error) {
 	if evictions != nil && !IsTransient(evictions) {
 		return nil, evictions
 	}
-	changed := errors.Join(sourceErr, targetErr, evictions)
+	writes := y.requireNoTargetWrites(y.ctx, targets, false)
+	if writes != nil && !IsTransient(writes) {
+		return nil, writes
+	}
+	changed := errors.Join(sourceErr, targetErr, evictions, writes)
 	for i, sh := range y.shards {
 		if sourceErr == nil {
 			p, err := sh.primaryIn(sources)
@@ -273,6 +280,15 @@ func (y *Syncer) poll() ([]primary, error) {
 		}
 	}
 	return sources, Transient(changed)
+}
+
+// requireExactTarget is the last check for writes of the target's clients. It precedes the restoration of TTLs.
+func (y *Syncer) requireExactTarget(ctx context.Context) error {
+	targets, err := y.target.awaitPrimaries(ctx)
+	if err != nil {
+		return err
+	}
+	return y.retry(func() error { return y.requireNoTargetWrites(ctx, targets, true) })
 }
 
 // retry runs a step again after a temporary error.

@@ -19,6 +19,8 @@ type syncTarget struct {
 	*side
 	accepts Target
 
+	proxied  bool // it is reached through a proxy port, whose node also serves others
+	writes   *targetWrites
 	shifted  shiftedKeys
 	tenants  tenancy
 	settings changedSettings // those that keep a node from removing keys by itself
@@ -33,7 +35,7 @@ type targetClient struct{ runID, id string }
 func newSyncTarget(d *side, log *topology.SettingLog, warn func(string)) *syncTarget {
 	return &syncTarget{
 		side: d, accepts: Target{Converter: dumpconv.NewConverter(), Standalone: d.standalone},
-		settings: changedSettings{name: "target", log: log, warn: warn}, guarded: map[string]bool{},
+		settings: changedSettings{name: "target", log: log, warn: warn}, guarded: map[string]bool{}, writes: newTargetWrites(),
 	}
 }
 
@@ -63,6 +65,9 @@ func (t *syncTarget) connect(ctx context.Context, p *primary) (_ *client.Conn, w
 		return nil, writer, Transient(fmt.Errorf("%s has restarted", p.addr))
 	}
 	if err := t.keepKeys(c, writer.runID); err != nil {
+		return nil, writer, err
+	}
+	if err := t.watchWrites(c, p); err != nil {
 		return nil, writer, err
 	}
 	if t.accepts.ImportMode {
@@ -135,6 +140,7 @@ func (t *syncTarget) finishWrites(ctx context.Context, shards []*syncShard) erro
 	if err != nil {
 		return err
 	}
+	defer t.endWatches(ctx, primaries)
 	var killing sync.Mutex
 	return t.eachOwner(ctx, primaries, func(c *client.Conn, p *primary) (err error) {
 		killing.Lock()

@@ -21,6 +21,7 @@ var errSourceHasTenants = errors.New("the source has tenants, which are copied o
 type tenancy struct {
 	from, to topology.TenantRef // zero for the databases that belong to no tenant
 	onTarget bool               // the target has tenants
+	onSource bool               // so has the source
 
 	mu      sync.Mutex
 	evicted map[string]int64 // the target tenant's counter at the last look, by run ID
@@ -41,6 +42,7 @@ func (y *Syncer) chooseDatabases(source, target *topology.View) error {
 	}
 	t, layout := &y.target.tenants, &y.target.accepts.Layout
 	t.onTarget, t.evicted = len(targetTenants) > 0, map[string]int64{}
+	t.onSource = len(sourceTenants) > 0
 	if t.from, err = y.o.Scope.Source(sourceTenants, y.source.standalone); err != nil {
 		return err
 	}

@@ -84,6 +84,8 @@ const (
 	ClientIPv6
 	// ClientMigratedSlot: its last CLUSTER SETSLOT was an atomic migration, whose tool has yet to ask for the keys.
 	ClientMigratedSlot
+	// ClientImportWatch: it has sent CLIENT IMPORT-WATCH, so its writes are part of an import; see import_watch.go.
+	ClientImportWatch
 )
 
 // Has reports whether any of the flags is set.

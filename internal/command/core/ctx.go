@@ -51,6 +51,8 @@ type Env struct {
 	// Tenants are the cluster's tenants.
 	Tenants tenant.Registry
 	share   atomic.Pointer[slotShare]
+	// ImportWatches notice writes to databases that a tool is filling.
+	ImportWatches ImportWatches
 }
 
 // OnlyDB0 reports whether the node is in a cluster that has one database, as in Redis.

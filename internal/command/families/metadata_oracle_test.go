@@ -51,6 +51,8 @@ var infoDifferences = map[string]string{
 	"7 client|setinfo":               "new in 7.2",
 	"7 client|no-touch":              "new in 7.2",
 	"7 client|import-source":         "new in Valkey 8.1",
+	"7 client|import-watch":          "only in clusternode",
+	"8 client|import-watch":          "only in clusternode",
 	"8 client|import-source":         "new in Valkey 8.1",
 	"7 cluster|myshardid":            "new in 7.2",
 	"7 command|getkeys":              "arity -4 was wrong",

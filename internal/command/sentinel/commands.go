@@ -45,7 +45,7 @@ func NewTable(handlers map[string]core.Handler, families [][]*core.Spec) *core.T
 		if slices.Contains(sentinelCommands, s.Name) {
 			reduced := *s
 			reduced.Subs = slices.DeleteFunc(slices.Clone(s.Subs), func(sub *core.Spec) bool {
-				return sub.Name == "no-touch" || sub.Name == "import-source"
+				return sub.Name == "no-touch" || sub.Name == "import-source" || sub.Name == "import-watch"
 			})
 			specs = append(specs, &reduced)
 		}

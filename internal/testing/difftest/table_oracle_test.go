@@ -38,6 +38,7 @@ var tableDiffers = map[string]string{
 	"hotkeys|get":                   "new in 8.6",
 	"hotkeys|reset":                 "new in 8.6",
 	"hotkeys|help":                  "new in 8.6",
+	"client|import-watch":           "only in clusternode",
 	"client|import-source":          "in Valkey since 8.1",
 	"client|setinfo":                "since 7.2",
 	"xackdel":                       "since 8.2",

@@ -1,0 +1,102 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"clusternode/internal/testing/testrun"
+	"clusternode/internal/testing/testserver"
+)
+
+func requireRefusal(t *testing.T, s *testserver.Server) {
+	t.Helper()
+	_, err := s.Do("SET", "late", "1")
+	require.ErrorContains(t, err, "NOREPLICAS")
+}
+
+func TestSourceRefusesWritesAfterTheCutover(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
+	from, replica := source.servers[0], source.addReplica()
+	source.on(from, "SET a 1")
+	source.on(replica, "CONFIG SET min-replicas-to-write 2")
+	minimum := func() string { return doAll(t, replica, "CONFIG GET min-replicas-to-write").Elems[1].Str }
+	forth := []string{"sync", target.addr(), "--from", source.addr(), "--cutover", "--yes", "--replace"}
+	got := run(t, forth...)
+	require.Zero(t, got.status, got)
+	requireRefusal(t, from)
+	require.Equal(t, "1000002", minimum())
+	require.Contains(t, run(t, forth...).err, "the target's keys may be newer")
+
+	require.Len(t, recommended(got.out), 1, got)
+	succeed(t, strings.Fields(recommended(got.out)[0])...)
+	source.on(from, "SET a 2")
+	require.Equal(t, "2", minimum())
+
+	succeed(t, forth...)
+	target.on(target.servers[0], "SET a 3")
+	back := []string{"sync", source.addr(), "--from", target.addr(), "--cutover", "--replace"}
+	require.Contains(t, runWith(t, "no\n", nil, back...).err, "nothing was changed")
+	requireRefusal(t, from)
+	succeed(t, append(back, "--yes")...)
+	require.Equal(t, "4", doAll(t, from, "INCR a").Str)
+	requireRefusal(t, target.servers[0])
+}
+
+func TestSyncWatchesOnlyTheDatabasesThatHaveMoved(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
+	cutOver := func(writes string) *runningSync {
+		source.on(source.servers[0], "SET a 1")
+		r := startSync(t, target, source, "--cutover", "--yes", "--replace", "--pause", "10m", "--map-db", "0=1")
+		require.Empty(t, r.await("cutover", "").Allow)
+		source.on(source.servers[0], "CLIENT UNPAUSE; "+writes)
+		r.interrupt()
+		return r
+	}
+	r := cutOver("SELECT 2; SET other 1; DEL other")
+	r.await("stopped", "no write")
+	require.Zero(t, r.wait())
+	for _, write := range []string{"INCR a", "DEL a", "SELECT 2; SET b 1; MOVE b 0"} {
+		r = cutOver(write)
+		r.await("error", "has written to the source")
+		require.Equal(t, exitProblems, r.wait())
+	}
+}
+
+func TestSyncFailsIfAClientWritesToTheTarget(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	for name, c := range map[string]struct{ rules, options, writes, fails string }{
+		"watch":          {writes: "SET a other", fails: "SET by client"},
+		"scan":           {options: "--method scan", writes: "EVAL return(redis.call('del','a')) 0", fails: "DEL by client"},
+		"statistics":     {rules: "-client|import-watch", writes: "SET a other", fails: "it has run SET"},
+		"copied":         {options: "--map-db 0=1", writes: "SET b 1; MOVE b 1", fails: "MOVE by client"},
+		"other database": {options: "--map-db 0=1 --watch-source 0", writes: "SET a other; FLUSHDB; SELECT 1; GET a; DEL none"},
+		"only reads":     {rules: "-client|import-watch", writes: "GET a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
+			source.on(source.servers[0], "SET a 1")
+			target.restrict(c.rules)
+			r := startSync(t, target, source, strings.Fields("--cutover --replace --user mover -a secret "+c.options)...)
+			r.sayYes()
+			r.await("synced", "")
+			target.on(target.servers[0], c.writes)
+			go r.input.Write([]byte("yes\n")) // Sync may have ended.
+			if c.fails == "" {
+				r.await("cutover", "")
+				require.Zero(t, r.wait())
+				return
+			}
+			r.await("error", c.fails)
+			require.Equal(t, exitProblems, r.wait())
+			source.on(source.servers[0], "SET a 2")
+		})
+	}
+}
