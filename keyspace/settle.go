@@ -102,7 +102,7 @@ func (ks *Keyspace) SettleOthers(s slots.Slot, t slots.Tenant) {
 	}
 }
 
-// BeginPartialFlush announces a flush of a tenant that takes one slot at a time. Count and List wait until end is called.
+// BeginPartialFlush announces a flush of a tenant that takes one slot at a time. Count and List wait for its end.
 func (ks *Keyspace) BeginPartialFlush(t slots.Tenant) (end func()) {
 	o := ks.dbs.tenant(t)
 	if o == nil {
@@ -130,6 +130,8 @@ func (ks *Keyspace) newCensus(l Locker, db int) census {
 	return c
 }
 
+func (c *census) mayWait() bool { return c.x != nil && !chans.IsClosed(c.x.Interrupt) }
+
 // begin waits for the tenant's partial flushes. It reports false if it gives up.
 func (c *census) begin() bool {
 	for {
@@ -143,7 +145,7 @@ func (c *census) begin() bool {
 		if c.flushes = c.tenant.flushesBegun.Load(); c.flushes == ended {
 			return true
 		}
-		if c.x == nil || chans.IsClosed(c.x.Interrupt) {
+		if !c.mayWait() {
 			return false
 		}
 		c.x.Leave()
@@ -165,7 +167,7 @@ func (c *census) lock(s slots.Slot) bool {
 
 // awaitSlot waits until a slot has been free, or has lost its mark. It reports false if it gives up.
 func (c *census) awaitSlot(s slots.Slot) bool {
-	for patience := time.Millisecond; c.x != nil && !chans.IsClosed(c.x.Interrupt); patience = min(2*patience, time.Second) {
+	for patience := time.Millisecond; c.mayWait(); patience = min(2*patience, time.Second) {
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		locked := c.x.LockSlotsUnless([]slots.Slot{s}, ctx.Done())
 		cancel()
@@ -228,7 +230,7 @@ func (c *census) settle(read func(d *database)) outcome {
 		return gaveUp
 	}
 	defer c.ks.Unlock(CrossSlot)
-	for !chans.IsClosed(c.x.Interrupt) {
+	for c.mayWait() {
 		if _, ok := c.attempt(c.lock, slots.Count, read); ok {
 			return settled
 		}

@@ -123,7 +123,7 @@ func (w *worker) placeSpecial(c *conn, spec *core.Spec, args [][]byte) (*core.Sp
 	return spec, finished
 }
 
-// runScan runs a command that locks slots by itself, on a pooled worker. It gives up only to wait no longer for a busy script.
+// runScan runs a command that locks slots by itself, on a pooled worker. It may give up waiting for a busy script.
 func (w *worker) runScan(c *conn, spec *core.Spec) {
 	mark := len(w.w.Buf)
 	w.x.Interrupt = c.scope.busySignal(spec)

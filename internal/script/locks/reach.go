@@ -70,7 +70,8 @@ func mayLeaveSlot(call luaflow.Call, flags script.Flags, commands *core.Table) b
 	case spec.Name == "select", spec.Is(core.PubSub) && len(spec.Keys) > 0:
 		return true // with pinned databases, a name has different slots as a channel, and in each database
 	}
-	return spec.FindKeys != nil || slices.ContainsFunc(spec.Keys, func(k core.KeySpec) bool { return !isDeclared(call, k) })
+	undeclared := func(k core.KeySpec) bool { return !isDeclared(call, k) }
+	return spec.FindKeys != nil || slices.ContainsFunc(spec.Keys, undeclared)
 }
 
 // isDeclared reports whether every argument that a key specification can select is a declared key.

@@ -165,5 +165,6 @@ func (v VectorOptions) BlobSize() int { return v.Dim * v.Type.Size() }
 
 // HasTextFrom reports whether a field at position first or later has indexed text.
 func (d *Definition) HasTextFrom(first int) bool {
-	return slices.ContainsFunc(d.Fields[min(first, len(d.Fields)):], func(f Field) bool { return f.Type == Text && !f.NoIndex })
+	isIndexedText := func(f Field) bool { return f.Type == Text && !f.NoIndex }
+	return slices.ContainsFunc(d.Fields[min(first, len(d.Fields)):], isIndexedText)
 }
