@@ -149,6 +149,7 @@ func (s *Selector) applyCommandRule(c *Catalog, rule string) Error {
 		rest, ok := strings.CutPrefix(old[1:], name)
 		return ok && (rest == "" || rest[0] == '|')
 	}), rule)
+	s.denyEquivalents()
 	return ""
 }
 
