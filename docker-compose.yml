@@ -13,7 +13,8 @@
 #   COMMIT              the commit that a newly built image reports, as packaging/commit prints it
 #   CLUSTER_PASSWORD    the password of clients and replicas; by default there is none
 #   CLUSTER_SECRET      authenticates and encrypts the cluster bus; set it whenever you set a password
-#   CLUSTER_HOST        an address of the host, such as 192.168.1.5, to expose the cluster to other machines
+#   CLUSTER_HOST        an address of the host, such as 192.168.1.5, to expose the cluster to other machines;
+#                       it needs CLUSTER_PASSWORD
 #   CLUSTER_DURABILITY  sync for synchronous replication; the default is async
 #   CLUSTER_VALUE_COMPRESSION
 #                       yes to compress idle values in memory; the default is no
@@ -106,6 +107,13 @@ services:
       node-4: {condition: service_healthy}
       node-5: {condition: service_healthy}
       node-6: {condition: service_healthy}
+
+  # This service never runs. Its two items are equal only if CLUSTER_HOST is set without a password, and Compose then
+  # refuses the file. A nested ${VARIABLE:?} would be plainer, but fails in Compose 1.x and 2.29.
+  CLUSTER_HOST-needs-CLUSTER_PASSWORD:
+    image: clusternode
+    profiles: [never]
+    group_add: ["${CLUSTER_PASSWORD:-}${CLUSTER_HOST:-unset}", "${CLUSTER_HOST:-}"]
 
 volumes:
   node-1:

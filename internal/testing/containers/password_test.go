@@ -60,3 +60,18 @@ func addPassword(t *testing.T) {
 	}
 	require.Contains(t, compose(t, "exec", "-T", "node-1", "/clusternode", "cluster", "call", inside, "PING"), "PONG")
 }
+
+func TestComposeRefusesHostWithoutPassword(t *testing.T) {
+	for _, c := range []struct {
+		host, password string
+		refused        bool
+	}{{"", "", false}, {"", awkward, false}, {"127.0.0.2", awkward, false}, {"127.0.0.2", "", true}} {
+		t.Setenv("CLUSTER_HOST", c.host)
+		t.Setenv(passwordVariable, c.password)
+		out, err := composeCommand(t, project, "docker-compose.yml", "config", "--quiet").CombinedOutput()
+		require.Equal(t, c.refused, err != nil, "%+v: %s", c, out)
+		if c.refused {
+			require.Contains(t, string(out), passwordVariable)
+		}
+	}
+}
