@@ -16,6 +16,10 @@ const noReply = "no reply"
 
 // permissionRefusal logs and returns the error for a command that the user may not run. Otherwise it returns "".
 func (w *worker) permissionRefusal(c *conn, u *acl.User, spec *core.Spec, args [][]byte, from origin) string {
+	if from == fromClient && u.Deleted() {
+		c.Flags |= core.ClientCloseAfterReply
+		return noReply
+	}
 	v := w.checker.Check(u, spec, args, c.nextDB())
 	if v.Reason == acl.Allowed {
 		return ""
@@ -29,9 +33,6 @@ func (w *worker) permissionRefusal(c *conn, u *acl.User, spec *core.Spec, args [
 		text = revokedInExec(v.Reason)
 	case from == fromScript:
 		event.Context, text = acl.InScript, "ERR ACL failure in script: "+v.Message(u, spec)
-	case u.Deleted():
-		c.Flags |= core.ClientCloseAfterReply
-		return noReply
 	case !c.offloaded():
 		c.lastCmd = spec
 	}

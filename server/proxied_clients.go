@@ -51,7 +51,7 @@ func (c *conn) ProxyClientID() int64 {
 // proxy port, because each node has its own.
 func (t *clientIDs) addressed(id int64, caller *conn) []*conn {
 	foreign := func(c *conn) bool {
-		return caller.Has(core.ClientTenant) && c.scope.account.Load() != caller.scope.account.Load()
+		return caller.Has(core.ClientTenant) && c.scope.account.Load().Tenant() != caller.scope.account.Load().Tenant()
 	}
 	if proxy.IsClientID(id) {
 		return slices.DeleteFunc(t.all(), func(c *conn) bool { return c.ProxyClientID() != id || foreign(c) })

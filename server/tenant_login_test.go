@@ -47,7 +47,6 @@ func TestTenantLogins(t *testing.T) {
 	tc.change("ROTATE", "a", "PASSWORD", "new-password")
 	tc.change("RETIRE", "a")
 	tc.change("ROTATE", "b", "PASSWORD", "a-password")
-	c.talk("get k", "WRONGPASS")
 	require.True(t, c.closed())
 
 	c = tc.login(2, "b")

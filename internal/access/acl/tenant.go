@@ -27,3 +27,9 @@ func (a *Account) Tenant() *tenant.Tenant { return a.tenant }
 
 // Revoke takes all permissions from the connections that still hold the account.
 func (a *Account) Revoke() { a.set(&User{name: a.User().name, deleted: true}) }
+
+// Retire is Revoke, but lets a transaction or script that has begun run to its end.
+func (a *Account) Retire() {
+	u := a.User()
+	a.set(&User{name: u.name, deleted: true, selectors: u.selectors})
+}

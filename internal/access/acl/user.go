@@ -148,7 +148,7 @@ func (u *User) Enabled() bool { return u.enabled }
 // NoPass reports whether any password is accepted.
 func (u *User) NoPass() bool { return u.noPass }
 
-// Deleted reports whether this is what remains of a deleted user. It may do nothing.
+// Deleted reports whether this is what remains of a deleted user. It may begin no command.
 func (u *User) Deleted() bool { return u.deleted }
 
 // Accepts reports whether the user is enabled and has this password.

@@ -2,8 +2,10 @@ package proxy
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"clusternode/internal/command/core"
 	"clusternode/resp"
@@ -51,7 +53,29 @@ func (s *session) setState(c call) error {
 	if s.w.Raw(reply); err != nil {
 		return err
 	}
-	return s.updateSubscribed()
+	if err := s.updateSubscribed(); err != nil {
+		return err
+	}
+	return s.renewLogins()
+}
+
+// renewLogins gives a tenant's new login to the idle backends at once. Their nodes would otherwise close the client
+// when its former password is removed. A backend that cannot be reached is dropped.
+func (s *session) renewLogins() error {
+	if s.tenant() == 0 {
+		return nil
+	}
+	for _, b := range slices.Clone(s.remotes) {
+		if b.serial >= s.state.commands[setLogin].serial {
+			continue
+		}
+		_, err := s.connect(b.node)
+		if _, unusable := errors.AsType[*unusableError](err); err != nil && !unusable {
+			return err
+		}
+	}
+	s.retryUntil = time.Time{}
+	return nil
 }
 
 func (s *session) changeState(c call) (reply []byte, err error) {

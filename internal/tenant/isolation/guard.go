@@ -9,6 +9,7 @@ import (
 	"clusternode/internal/command/core"
 	"clusternode/internal/observe/latency"
 	"clusternode/internal/tenant"
+	"clusternode/resp"
 )
 
 // Host is what the guard needs from its server.
@@ -49,7 +50,10 @@ var _ core.TenantAccess = (*guard)(nil)
 
 // login is what the guard keeps for a tenant.
 type login struct {
-	account  *acl.Account
+	account *acl.Account // of the requests of other nodes
+	// byPassword has the accounts of the clients, by the hash of their password. It is guarded by guard.mu.
+	byPassword map[string]*acl.Account
+
 	changes  tenant.Budget // of CONFIG SET
 	samples  samples
 	baseline baseline
@@ -101,19 +105,49 @@ func (g *guard) loginOf(t *tenant.Tenant) *login {
 		return nil
 	}
 	if g.logins[t] == nil {
-		g.logins[t] = &login{account: acl.NewTenantAccount(t, g.permissions)}
+		g.logins[t] = &login{account: acl.NewTenantAccount(t, g.permissions), byPassword: map[string]*acl.Account{}}
 	}
 	return g.logins[t]
+}
+
+// accountOf returns the account for the clients that have a password, or nil if that or its tenant has been removed.
+func (g *guard) accountOf(t *tenant.Tenant, hash string) *acl.Account {
+	l := g.loginOf(t)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if l == nil || !g.accepts(t, hash) {
+		return nil
+	}
+	if l.byPassword[hash] == nil {
+		l.byPassword[hash] = acl.NewTenantAccount(t, g.permissions)
+	}
+	return l.byPassword[hash]
+}
+
+func (g *guard) accepts(t *tenant.Tenant, hash string) bool {
+	return g.exists(t) && slices.Contains(t.Definition().Passwords, hash)
 }
 
 func (g *guard) exists(t *tenant.Tenant) bool {
 	return g.o.Env.Tenants.Find(t.Definition().Number) == t
 }
 
+// revokeRemoved closes the connections of removed tenants and passwords.
 func (g *guard) revokeRemoved() {
 	revoked := false
 	g.mu.Lock()
 	for t, l := range g.logins {
+		for hash, account := range l.byPassword {
+			if !g.accepts(t, hash) {
+				if g.exists(t) {
+					account.Retire()
+				} else { // its script must not write keys that nobody would delete
+					account.Revoke()
+				}
+				delete(l.byPassword, hash)
+				revoked = true
+			}
+		}
 		if !g.exists(t) {
 			l.account.Revoke()
 			delete(g.logins, t)
@@ -166,10 +200,10 @@ func (g *guard) LoginTenant(x *core.Ctx, user, password []byte) (admitted bool, 
 	case t == nil:
 		return false, ""
 	}
-	l := g.loginOf(t)
-	if l == nil {
-		return false, errRemoved
+	account := g.accountOf(t, tenant.HashPassword(string(password)))
+	if account == nil {
+		return false, resp.ErrWrongPass
 	}
-	problem = g.o.Host.Admit(x, l.account)
+	problem = g.o.Host.Admit(x, account)
 	return problem == "", problem
 }
