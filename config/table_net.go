@@ -59,6 +59,8 @@ var netTable = []row{
 		extension("The addresses of the metrics listener. If empty, those of `bind`."),
 	yesNo("metrics-tls", false).local().
 		extension("Serves `metrics-port` with [TLS](../security/tls.md#the-http-port)."),
+	optional("metrics-token-file").fixed().
+		extension("A file with a bearer token. A scrape that sends it also gets the [series of tenants](../operate/monitoring.md#tenants). The node reads the file at each scrape."),
 	integer("tracking-table-max-keys", 1000000, 0, maxInt64).shared(),
 }
 

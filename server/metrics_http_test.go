@@ -1,12 +1,14 @@
 package server
 
 import (
+	"encoding/base64"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -239,4 +241,39 @@ func TestMetricsOfClusterNode(t *testing.T) {
 	require.Equal(t, 1.0, sampleOf(t, page, "redis_cluster_size"))
 	require.Contains(t, c.infoText("cluster"), "cluster_enabled:1\r\n")
 	require.Equal(t, "cluster", infoField(t, c.infoText("server"), "redis_mode"))
+}
+
+func TestMetricsNameTenantsOnlyAfterALogin(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	port, tokenFile := freePort(t), filepath.Join(t.TempDir(), "token")
+	tc := startTenantCluster(t, 1, "--metrics-token-file", tokenFile)
+	tc.add("hidden")
+	tc.login(0, "hidden").talk("SET k v", "OK")
+	tc.admin(0).talk("CONFIG SET metrics-port "+port+";ACL SETUSER viewer on >pw +info;ACL SETUSER app on >pw +get", "OK", "OK", "OK")
+	scrapeWith := func(authorization string) string {
+		req, err := http.NewRequest(http.MethodGet, "http://127.0.0.1:"+port+"/metrics", nil)
+		require.NoError(t, err)
+		req.Header.Set("Authorization", authorization)
+		r, err := http.DefaultClient.Do(req)
+		require.NoError(t, err)
+		defer r.Body.Close()
+		body, err := io.ReadAll(r.Body)
+		require.NoError(t, err)
+		return fmt.Sprint(r.StatusCode, strings.Contains(string(body), "hidden"))
+	}
+	basic := func(login string) string { return "Basic " + base64.StdEncoding.EncodeToString([]byte(login)) }
+	const public, full, refused = "200 false", "200 true", "401 false"
+
+	require.Equal(t, refused, scrapeWith("Bearer token"), "the file is missing")
+	require.NoError(t, os.WriteFile(tokenFile, nil, 0o600))
+	require.Equal(t, refused, scrapeWith("Bearer"), "the file is empty")
+	require.NoError(t, os.WriteFile(tokenFile, []byte("token\n"), 0o600))
+	for authorization, want := range map[string]string{
+		"": public, "Bearer token": full, "Bearer wrong": refused,
+		basic("viewer:pw"): full, basic(":" + adminPassword): full,
+		basic("viewer:wrong"): refused, basic("app:pw"): refused, basic("hidden:hidden-password"): refused,
+	} {
+		require.Equal(t, want, scrapeWith(authorization), authorization)
+	}
 }

@@ -17,12 +17,18 @@ import (
 
 // openHTTP opens the sockets of metrics-port and dashboard-port; Start serves them.
 func (s *Server) openHTTP() error {
-	// The Prometheus page takes about 200 KiB, so the first scrape builds it.
-	page := sync.OnceValue(func() http.Handler {
-		return s.info.MetricsHandler(func() info.Host { return infoHost{&collector{s: s}} })
-	})
-	scrape := func(w http.ResponseWriter, r *http.Request) { page().ServeHTTP(w, r) }
-	if err := s.net.page.Open(s.cfg, s.log, webHost{s}, http.HandlerFunc(scrape)); err != nil {
+	// A Prometheus page takes about 200 KiB, so its first scrape builds it.
+	pages := map[bool]func() http.Handler{}
+	for _, loggedIn := range []bool{false, true} {
+		pages[loggedIn] = sync.OnceValue(func() http.Handler {
+			return s.info.MetricsHandler(func() info.Host { return infoHost{&collector{s: s}} }, loggedIn)
+		})
+	}
+	scrapes := web.Scrapes{
+		Config: s.cfg, MayRunInfo: webHost{s}.mayRunInfo,
+		Page: func(loggedIn bool) http.Handler { return pages[loggedIn]() },
+	}
+	if err := s.net.page.Open(s.cfg, s.log, webHost{s}, scrapes); err != nil {
 		return err
 	}
 	s.net.page.AddProbes(func() string { return (&health.Facts{Stall: s.stall()}).NotLive() }, s.notReady)
@@ -50,6 +56,11 @@ func (h webHost) PasswordRequired() bool                 { return h.s.PasswordRe
 
 func (h webHost) Authenticate(user, password string) bool {
 	return h.s.Authenticate([]byte(user), []byte(password))
+}
+
+func (h webHost) mayRunInfo(user, password string) bool {
+	account := h.s.access.Users.FindActive(user)
+	return h.Authenticate(user, password) && account != nil && account.User().MayRun("info")
 }
 
 func (h webHost) Entry() (string, *tls.Config) {

@@ -140,6 +140,9 @@ func (s *nextSteps) howToUse() {
 	if port := s.Port(first, "dashboard-port"); port != 0 {
 		s.sayf("The dashboard is at https://%s/, for the user default with the password in %s.", net.JoinHostPort(first.Host, strconv.Itoa(port)), s.Profile())
 	}
+	if s.Port(first, "metrics-port") != 0 && s.Directive("metrics-token-file") == "" {
+		s.sayf("Prometheus needs the token in %s for the metrics of tenants.", s.MetricsToken())
+	}
 }
 
 func (s *nextSteps) tellClusterName() {

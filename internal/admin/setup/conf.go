@@ -209,6 +209,7 @@ type nodeConf struct {
 	nodes     []Node
 	roster    *Roster // nil unless a member has answered
 	secrets   secrets
+	token     []byte // for metrics-token-file; nil in a directory of 0.6.0 or older
 }
 
 // membership says how a node finds the cluster.
@@ -260,6 +261,9 @@ func (c nodeConf) text(n Node) string {
 		"tls-cert-file {config-dir}/"+nodeCertFile,
 		"tls-key-file {config-dir}/"+nodeKeyFile,
 		"tls-ca-cert-file {config-dir}/"+caCertFile)
+	if c.token != nil {
+		own = append(own, "metrics-token-file {config-dir}/"+tokenFile)
+	}
 	own = append(own, c.membership(n)...)
 	secrets := append(lines{"", "# Secrets"}, c.secretLines()...)
 	return slices.Concat(own.without(c.template), lines{"", "# All nodes"}, c.template.without(secrets), secrets).text()

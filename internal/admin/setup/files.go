@@ -14,6 +14,7 @@ const (
 	caKeyFile    = "ca.key"
 	profileFile  = "profile"
 	templateFile = "template.conf"
+	tokenFile    = "metrics-token" // each node's folder has a copy
 
 	confFile     = "clusternode.conf"
 	nodeCertFile = "node.crt"

@@ -67,6 +67,9 @@ func (w *writer) giveToOwner(nodes []Node) error {
 		for _, name := range []string{confFile, nodeKeyFile, nodeCertFile, caCertFile, dataDir, "."} {
 			names = append(names, filepath.Join(n.Name(), name))
 		}
+		if token := filepath.Join(n.Name(), tokenFile); exists(filepath.Join(w.dir, token)) {
+			names = append(names, token)
+		}
 	}
 	for _, name := range names {
 		err = errors.Join(err, root.Lchown(name, int(owner.Uid), int(owner.Gid)))

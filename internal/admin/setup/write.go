@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -58,6 +59,9 @@ func (r *Result) Certificate(n Node) string { return filepath.Join(r.Folder(n), 
 
 // Profile returns the path of the profile.
 func (r *Result) Profile() string { return filepath.Join(r.dir, profileFile) }
+
+// MetricsToken returns the path of the token for Prometheus.
+func (r *Result) MetricsToken() string { return filepath.Join(r.dir, tokenFile) }
 
 // Authority returns the path of the CA's certificate.
 func (r *Result) Authority() string { return filepath.Join(r.dir, caCertFile) }
@@ -121,7 +125,7 @@ func (o *Options) found(chosen lines, w *writer, r *Result) (err error) {
 		return err
 	}
 	conf := nodeConf{template: r.template, autopilot: "once", nodes: o.Nodes,
-		secrets: secrets{rand.Text(), r.template.value("cluster-secret")}}
+		secrets: secrets{rand.Text(), r.template.value("cluster-secret")}, token: []byte(rand.Text() + "\n")}
 	access := profile.Profile{Password: conf.secrets.password, TLS: true, CACert: caCertFile}
 	for _, n := range o.Nodes {
 		access.Nodes = append(access.Nodes, n.Addr())
@@ -130,7 +134,10 @@ func (o *Options) found(chosen lines, w *writer, r *Result) (err error) {
 		return err
 	}
 	const header = "# clusternode init copies these directives into the file of each node that it adds.\n"
-	for _, f := range []file{{caKeyFile, caKey, private}, {caCertFile, ca.PEM, public}, {templateFile, []byte(header + r.template.text()), private}} {
+	for _, f := range []file{
+		{caKeyFile, caKey, private}, {caCertFile, ca.PEM, public}, {tokenFile, conf.token, private},
+		{templateFile, []byte(header + r.template.text()), private},
+	} {
 		if err := w.file(f); err != nil {
 			return err
 		}
@@ -179,6 +186,10 @@ func (o *Options) add(ctx context.Context, chosen lines, w *writer, r *Result) e
 		return err
 	}
 	conf := nodeConf{template: r.template, autopilot: "join"}
+	conf.token, err = os.ReadFile(r.MetricsToken())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
 	conf.secrets, conf.roster, err = askCluster(ctx, r.Profile(), access, ca)
 	switch {
 	case err != nil:
@@ -346,6 +357,9 @@ func (r *Result) writeNodes(w *writer, nodes []Node, conf nodeConf, ca *certgen.
 		files := []file{
 			{confFile, []byte(conf.text(n)), private}, {nodeKeyFile, pair.KeyPEM, private},
 			{nodeCertFile, pair.CertPEM, public}, {caCertFile, ca.PEM, public},
+		}
+		if conf.token != nil {
+			files = append(files, file{tokenFile, conf.token, private})
 		}
 		if err := w.folder(n.Name(), files); err != nil {
 			return err

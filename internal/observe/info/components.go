@@ -52,7 +52,7 @@ var tenantsSection = section{Title: "Tenants", Shown: metrics.ByName, Items: []i
 
 // tenants returns the service that knows the tenants. It is nil outside cluster mode, and for clients of the proxy.
 func (s *sample) tenants() *sharing.Service {
-	if !s.clustered() {
+	if !s.clustered() || s.anonymous {
 		return nil
 	}
 	return s.Shared

@@ -129,10 +129,12 @@ func (n *Node) AppendInfo(b []byte, request Request, sections ...string) []byte 
 	return b
 }
 
-// MetricsHandler returns the handler of the Prometheus page. It calls newHost once for each scrape.
-func (n *Node) MetricsHandler(newHost func() Host) http.Handler {
+// MetricsHandler returns the handler of the Prometheus page. It calls newHost once for each scrape. Only the
+// page for a login names tenants.
+func (n *Node) MetricsHandler(newHost func() Host, loggedIn bool) http.Handler {
 	return metrics.Handler(n.table(), func() *sample {
-		return &sample{Node: n, Request: Request{Host: newHost(), Now: time.Now().UnixMilli()}, scrape: true}
+		request := Request{Host: newHost(), Now: time.Now().UnixMilli()}
+		return &sample{Node: n, Request: request, scrape: true, anonymous: !loggedIn}
 	})
 }
 

@@ -20,7 +20,8 @@ import (
 type sample struct {
 	*Node
 	Request
-	scrape bool // Prometheus is asking, not a client
+	scrape    bool // Prometheus is asking, not a client
+	anonymous bool // it has not logged in
 
 	cache struct {
 		clock        lazy[time.Time]

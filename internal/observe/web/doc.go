@@ -7,6 +7,7 @@
 //
 // The dashboard has no access of its own to any node. A feed (feeds.go) polls the cluster over the client ports with
 // a viewer's user and password, and all viewers who have the same ones share it. login.go checks them in each request.
+// scrape.go has the login of /metrics.
 //
 // Start reading at Server.Open in server.go and Server.OpenDashboard in dashboard.go, which register the routes.
 package web
