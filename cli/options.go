@@ -97,6 +97,7 @@ type options struct {
 
 	sharded        bool
 	tenantSettings []string // names and values
+	exceptTenants  []string
 
 	exec           string
 	skip           []string
@@ -318,6 +319,8 @@ var optionTable = []option{
 	tenantSetting("script-time-limit", "MS",
 		`milliseconds after which a script is ended, or "default": 5000, and 60000 once it has written`),
 	tenantSetting("notify-keyspace-events", "FLAGS", "keyspace notifications; the tenant can change them"),
+	tenantSetting("managed-by", "NAME", "the tool that keeps the list of these tenants, such as helm"),
+	{[]string{"except"}, "NAME", "do not lock this tenant; may be repeated", addExceptedTenant},
 	{[]string{"one-node"}, "", "run only on the node at HOST:PORT", flagTo(func(o *options) *bool { return &o.oneNode })},
 	{[]string{"only-replicas"}, "", "run on replicas only", flagTo(func(o *options) *bool { return &o.onlyReplicas })},
 }

@@ -14,18 +14,19 @@ import (
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/units"
 	"clusternode/internal/overview"
+	"clusternode/internal/tenant"
 )
 
 var (
-	tenantSettings = []string{"maxmemory", "maxmemory-policy", "maxclients", "rate-limit", "script-time-limit", "notify-keyspace-events"}
-	tenantOptions  = slices.Concat([]string{"sharded"}, tenantSettings, []string{"new-file", "if-needed", "finish"})
+	tenantSettings = []string{"maxmemory", "maxmemory-policy", "maxclients", "rate-limit", "script-time-limit", "notify-keyspace-events", "managed-by"}
+	tenantOptions  = slices.Concat([]string{"sharded"}, tenantSettings, []string{"new-file", "if-needed", "finish", "except"})
 	tenantPassword = credential{name: "password", variable: "CLUSTERNODE_TENANT_PASSWORD"}
 )
 
 var tenantSubcommand = subcommand{
 	name: "tenant", args: "HOST:PORT ACTION [NAME]", least: 2, most: 3,
 	summary: "Give an application its own URL, databases and limits",
-	description: `ACTION is add, list, set, remove or rotate-password.
+	description: `ACTION is add, list, set, lock, remove or rotate-password.
 
 "add" creates a tenant, and prints its URL with a generated password, which
 cannot be shown again. To choose the password, use --new-file or
@@ -33,7 +34,11 @@ CLUSTERNODE_TENANT_PASSWORD. "set" changes limits; 0 removes one. "list" shows
 the usage, summed over the shards. "remove" deletes a tenant and all its keys.
 
 "rotate-password" adds a password. When all clients use it, repeat the command
-with --finish to remove the older ones.
+with --finish to remove the older ones and close their connections.
+
+"lock" removes all passwords and closes all connections, but keeps the keys. A
+new password unlocks the tenant. With --managed-by instead of NAME, it locks the
+tenants that were given that option, unless --except names them.
 
 Tenants need fixed voters, an authenticated cluster bus, a password for the
 default user, and proxy-port or proxy-tls-port. See docs/develop/tenants.md.`,
@@ -50,6 +55,7 @@ default user, and proxy-port or proxy-tls-port. See docs/develop/tenants.md.`,
 	run: runTenant,
 
 	split: aroundAction(action{name: "list", operand: isTenantName, optional: true}, action{name: "add", operand: isTenantName},
+		action{name: "lock", operand: isTenantName, optional: true},
 		action{name: "set", operand: isTenantName}, action{name: "remove", operand: isTenantName}, action{name: "rotate-password", operand: isTenantName}),
 }
 
@@ -74,6 +80,11 @@ func tenantSetting(name, arg, help string) option {
 	}}
 }
 
+func addExceptedTenant(o *options, name string) error {
+	o.exceptTenants = append(o.exceptTenants, name)
+	return tenant.CheckName(name)
+}
+
 // tenantActions have the ones of tenantOptions that they take.
 var tenantActions = map[string]struct {
 	options []string
@@ -82,6 +93,7 @@ var tenantActions = map[string]struct {
 	"add":             {append([]string{"sharded", "new-file", "if-needed"}, tenantSettings...), (*tenantRun).add},
 	"list":            {nil, (*tenantRun).list},
 	"set":             {tenantSettings, (*tenantRun).set},
+	"lock":            {[]string{"managed-by", "except"}, (*tenantRun).lock},
 	"remove":          {nil, (*tenantRun).remove},
 	"rotate-password": {[]string{"new-file", "finish"}, (*tenantRun).rotate},
 }
@@ -89,6 +101,7 @@ var tenantActions = map[string]struct {
 // tenantRun is one run of the subcommand.
 type tenantRun struct {
 	tenants.Request
+	except  []string
 	view    *topology.View
 	cluster *tenants.Cluster
 	out     *printer
@@ -98,6 +111,7 @@ type tenantRun struct {
 
 func runTenant(s *session) (_ any, err error) {
 	r := &tenantRun{Request: tenants.Request{Sharded: s.o.sharded, Settings: s.o.tenantSettings}, out: s.out, given: s.given, confirm: s.confirm}
+	r.except = s.o.exceptTenants
 	if err := r.parse(s.args[1], s.args[2:]); err != nil {
 		return nil, err
 	}
@@ -123,13 +137,20 @@ func runTenant(s *session) (_ any, err error) {
 
 func (r *tenantRun) parse(action string, names []string) error {
 	known, ok := tenantActions[action]
-	if !ok || len(names) == 0 && action != "list" {
-		return topology.Usagef("usage: clusternode cluster tenant HOST:PORT list, or add|set|remove|rotate-password NAME")
+	locksManaged := action == "lock" && r.given("managed-by")
+	if !ok || len(names) == 0 && action != "list" && !locksManaged {
+		return topology.Usagef("usage: clusternode cluster tenant HOST:PORT list, or add|set|lock|remove|rotate-password NAME")
 	}
 	for _, name := range tenantOptions {
 		if r.given(name) && !slices.Contains(known.options, name) {
 			return topology.Usagef("tenant %s does not take --%s", action, name)
 		}
+	}
+	if action == "lock" && len(names) > 0 && (locksManaged || r.given("except")) {
+		return topology.Usagef("tenant lock takes either a NAME, or --managed-by and --except")
+	}
+	if locksManaged && r.manager() == "" {
+		return topology.Usagef("tenant lock needs a name after --managed-by")
 	}
 	if action == "set" && len(r.Settings) == 0 {
 		return topology.Usagef("tenant set needs a setting, such as --maxmemory 1gb")
@@ -205,7 +226,7 @@ func (r *tenantRun) rotate() (any, error) {
 }
 
 func (r *tenantRun) retire() error {
-	if err := r.confirm(fmt.Sprintf("Do all clients of tenant %s use its newest password?", r.Name)); err != nil {
+	if err := r.confirm(fmt.Sprintf("Clients of tenant %s with an older password will be disconnected. Do all use the newest?", r.Name)); err != nil {
 		return err
 	}
 	if err := r.cluster.Retire(r.Request); err != nil {
@@ -213,6 +234,43 @@ func (r *tenantRun) retire() error {
 	}
 	r.out.okf("Tenant %s has only its newest password.", r.Name)
 	return nil
+}
+
+// manager returns the value of --managed-by, which is the only setting that lock takes.
+func (r *tenantRun) manager() string { return r.Settings[len(r.Settings)-1] }
+
+func (r *tenantRun) lock() (any, error) {
+	which := "tenant " + r.Name
+	if r.Name == "" {
+		which = "the tenants that are managed by " + r.manager()
+	}
+	if len(r.except) > 0 {
+		which += ", except " + strings.Join(r.except, ", ")
+	}
+	if err := r.confirm("Remove the passwords and disconnect the clients of " + which + "?"); err != nil {
+		return nil, err
+	}
+	locked, err := r.lockTenants()
+	for _, name := range locked {
+		r.out.okf("Tenant %s is locked, and keeps its keys. To unlock it, run:%s", name, r.view.Command("tenant", "rotate-password", name))
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(locked) == 0 {
+		r.out.okf("No tenant had to be locked.")
+	}
+	return map[string]any{"locked": append([]string{}, locked...)}, nil
+}
+
+func (r *tenantRun) lockTenants() ([]string, error) {
+	if r.Name == "" {
+		return r.cluster.LockManaged(r.manager(), r.except)
+	}
+	if err := r.cluster.Lock(r.Name); err != nil {
+		return nil, err
+	}
+	return []string{r.Name}, nil
 }
 
 func (r *tenantRun) remove() (any, error) {
@@ -270,6 +328,9 @@ func (r *tenantRun) list() (any, error) {
 		keys := strconv.FormatInt(t.Keys, 10)
 		if !t.Sharded && t.Primary == "" {
 			keys, memory = "?", "?"
+		}
+		if t.Passwords == 0 {
+			clients = "locked"
 		}
 		rows = append(rows, []string{t.Name, where, keys, memory, t.Policy, clients, rate})
 	}

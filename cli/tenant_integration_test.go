@@ -79,6 +79,25 @@ func TestTenantSubcommand(t *testing.T) {
 		return use(tenants.Login{URL: fmt.Sprint("redis://:chosen@127.0.0.1:", proxy)}, "PING") == nil
 	})
 
+	// As the Helm chart does when jobs leaves its values, and returns.
+	chosen := tenants.Login{URL: fmt.Sprint("redis://:chosen@127.0.0.1:", proxy)}
+	tenant("set jobs --managed-by helm", nil)
+	tenant("lock --managed-by helm --except jobs", nil)
+	require.NoError(t, use(chosen, "PING"))
+	tenant("lock --managed-by helm --except other", nil)
+	await(func() bool { return use(chosen, "PING") != nil })
+	require.NoError(t, use(cache, "PING"), "it is not managed")
+	require.Regexp(t, `jobs +127\S+ +3 .* locked`, g.must("tenant $0 -a admin list"))
+	g.refused("tenant $0 -a admin add jobs --if-needed", "is locked")
+	require.Contains(t, runWith(t, "", nil, g.words("tenant $0 lock jobs --managed-by helm")...).err, "either a NAME")
+	got = runWith(t, "", []string{"CLUSTERNODE_TENANT_PASSWORD=chosen"}, g.words("tenant $0 -a admin add jobs --if-needed")...)
+	require.Zero(t, got.status, got)
+	await(func() bool { return use(chosen, "PING") == nil })
+	tenant("lock cache", nil)
+	await(func() bool { return use(cache, "PING") != nil })
+	tenant("rotate-password jobs", &rotated)
+	await(func() bool { return use(rotated, "PING") == nil })
+
 	// A pinned tenant moves atomically even if the other slots do not.
 	var first tenants.Login
 	g.must("reshard $0 -a admin --from $0 --to $1 --slots 5460")

@@ -72,6 +72,36 @@ func TestTenantLifeCycle(t *testing.T) {
 	require.Nil(t, shared.Shared().State)
 }
 
+func TestRemovedPasswordsLoseTheirConnections(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	tc := startTenantCluster(t, 1)
+	tc.add("a", "SHARDED")
+	tc.add("b")
+	idle, subscriber, blocked := tc.login(0, "a"), tc.login(1, "a"), tc.login(1, "a")
+	renewed, other := tc.login(1, "a"), tc.login(1, "b")
+	subscriber.talk("SUBSCRIBE news", ":1")
+	blocked.talk("BLPOP empty 0")
+	renewed.talk("SET k kept", "OK") // it now has a backend on node 0
+
+	tc.change("ROTATE", "a", "PASSWORD", "second")
+	idle.talk("PING", "PONG")
+	renewed.talk("AUTH second", "OK")
+	require.Contains(t, renewed.do("CLIENT", "LIST", "ID", idle.id()), "user=a")
+	tc.change("RETIRE", "a")
+	for _, c := range []*testClient{idle, subscriber, blocked} {
+		require.True(t, c.closed())
+	}
+	renewed.talk("GET k", "kept")
+
+	tc.change("LOCK", "a")
+	require.True(t, renewed.closed())
+	tc.dial(0).talk("AUTH second", "-WRONGPASS")
+	other.talk("PING", "PONG")
+	tc.change("ROTATE", "a", "PASSWORD", "second")
+	tc.dial(0).talk("AUTH second;GET k", "OK", "kept")
+}
+
 func TestTenantHealthAdvice(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()

@@ -19,7 +19,7 @@ type Definition struct {
 	// ID is random. It tells the tenant from others that had its name or number, also in other clusters.
 	ID     string       `json:"id"`
 	Number slots.Tenant `json:"number"`
-	// Passwords are the results of HashPassword, the oldest first.
+	// Passwords are the results of HashPassword, the oldest first. A tenant without one is locked.
 	Passwords []string `json:"passwords,omitempty"`
 	Settings
 }

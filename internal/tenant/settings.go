@@ -20,6 +20,9 @@ type Settings struct {
 	Notify          config.NotifyClass `json:"notify_keyspace_events"`
 	// ScriptTimeLimitSet tells a limit that was set to the default's value from the default.
 	ScriptTimeLimitSet bool `json:"script_time_limit_set,omitempty"`
+	// ManagedBy names the tool that keeps the tenant in its list, such as the Helm chart. It is not one of SettingNames,
+	// because it describes the cluster, and so does not go with the tenant to another one.
+	ManagedBy string `json:"managed_by,omitempty"`
 }
 
 // The default limits of a script, in milliseconds. One that has written gets longer, because its writes would stay.
@@ -43,6 +46,9 @@ func (s Settings) WritingScriptTimeLimit() int64 {
 
 // SettingNames are the names of the settings in commands and options.
 var SettingNames = []string{"maxmemory", "maxmemory-policy", "maxclients", "rate-limit", "script-time-limit", "notify-keyspace-events"}
+
+// ManagedBy is the name of Settings.ManagedBy in commands and options.
+const ManagedBy = "managed-by"
 
 // minMemory catches a forgotten unit, with which a tenant could store nothing.
 const minMemory = 1_000_000
@@ -91,6 +97,11 @@ func (s *Settings) Set(name, value string) (err error) {
 		}
 	case "notify-keyspace-events":
 		next.Notify, err = config.ParseNotify(value)
+	case ManagedBy:
+		next.ManagedBy = value
+		if value != "" && !validName().MatchString(value) {
+			err = errors.New("use up to 63 lower-case letters, digits, '-' and '_'")
+		}
 	default:
 		return fmt.Errorf("a tenant has no setting %.80q: use %s", name, strings.Join(SettingNames, ", "))
 	}

@@ -63,10 +63,21 @@ func In(v *topology.View, addr string) *Cluster {
 
 func (c *Cluster) do(args ...string) error {
 	_, err := c.node.Conn.Do(append([]string{"CLUSTER", "TENANT"}, args...)...)
-	if strings.HasPrefix(strings.ToLower(client.ErrorReply(err)), "err unknown subcommand") {
-		return fmt.Errorf("tenants need release 0.4.0 or later on all nodes: upgrade %s first", c.node.Addr)
+	for _, other := range c.proxies { // During an upgrade, any node with the new release can change the shared state.
+		if !needsNewerRelease(err) {
+			return err
+		}
+		_, err = other.Conn.Do(append([]string{"CLUSTER", "TENANT"}, args...)...)
+	}
+	if needsNewerRelease(err) {
+		return fmt.Errorf("no node runs a release that can do this, so upgrade them first: %w", err)
 	}
 	return err
+}
+
+func needsNewerRelease(err error) bool {
+	reply := strings.ToLower(client.ErrorReply(err))
+	return strings.HasPrefix(reply, "err unknown subcommand") || strings.Contains(reply, "a tenant has no setting")
 }
 
 // Find returns nil if there is no such tenant.
@@ -98,6 +109,8 @@ func (c *Cluster) Ensure(r Request) (Login, error) {
 		return c.Add(r)
 	case d.Number.Pinned() == r.Sharded:
 		return Login{}, fmt.Errorf("tenant %s exists, and cannot change between pinned and sharded: add another tenant, and copy the keys", r.Name)
+	case len(d.Passwords) == 0 && r.Password == "":
+		return Login{}, fmt.Errorf("tenant %s is locked: give it a password with --new-file or rotate-password", r.Name)
 	}
 	if r.Password != "" {
 		err = c.do("ROTATE", r.Name, "PASSWORD", r.Password)
@@ -129,6 +142,32 @@ func (c *Cluster) Retire(r Request) error {
 		return fmt.Errorf("the given password is not the newest of tenant %s: run rotate-password without --finish first", r.Name)
 	}
 	return c.do("RETIRE", r.Name)
+}
+
+// Lock removes all passwords of a tenant, and keeps its keys.
+func (c *Cluster) Lock(name string) error { return c.do("LOCK", name) }
+
+// LockManaged locks the tenants that have a value of managed-by, except the named ones. It returns those that it has locked.
+func (c *Cluster) LockManaged(manager string, except []string) (locked []string, err error) {
+	var all []tenant.Definition
+	for _, n := range append([]*topology.Node{c.node}, c.proxies...) { // Release 0.6.0 does not list managed-by.
+		if all, err = n.Tenants(); err != nil {
+			return nil, err
+		}
+		if len(all) == 0 || slices.ContainsFunc(all, func(d tenant.Definition) bool { return d.ManagedBy != "" }) {
+			break
+		}
+	}
+	for _, d := range all {
+		if d.ManagedBy != manager || len(d.Passwords) == 0 || slices.Contains(except, d.Name) {
+			continue
+		}
+		if err := c.Lock(d.Name); err != nil {
+			return locked, err
+		}
+		locked = append(locked, d.Name)
+	}
+	return locked, nil
 }
 
 // Remove removes a tenant with all its keys.

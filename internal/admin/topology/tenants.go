@@ -40,6 +40,7 @@ func ParseTenant(v resp.Value) (tenant.Definition, error) {
 		}
 	}
 	d.ScriptTimeLimitSet = client.FieldOf(v, "script-time-limit-set") == "yes"
+	d.ManagedBy = client.FieldOf(v, tenant.ManagedBy)
 	return tenant.Decode(d.Encode())
 }
 

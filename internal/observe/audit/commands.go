@@ -74,6 +74,7 @@ var rules = map[string]rule{
 	"cluster|tenant set":          {kind: overview.EventTenant, shown: withoutTenantSecrets},
 	"cluster|tenant rotate":       {kind: overview.EventTenant, shown: first(2)},
 	"cluster|tenant retire":       {kind: overview.EventTenant, shown: first(2)},
+	"cluster|tenant lock":         {kind: overview.EventTenant, shown: first(2)},
 	"cluster|tenant remove":       {kind: overview.EventTenant, shown: allArguments},
 	"cluster|tenant setfunctions": {kind: overview.EventTenant, shown: first(2)},
 	"cluster|tenant disable":      {kind: overview.EventTenant, shown: first(1)},
@@ -156,7 +157,8 @@ func withoutTenantSecrets(spec *core.Spec, args [][]byte) [][]byte {
 			continue
 		}
 		i++
-		if option != "slot" && option != "adopt" && option != "id" && !slices.Contains(tenant.SettingNames, option) {
+		others := []string{"slot", "adopt", "id", tenant.ManagedBy}
+		if !slices.Contains(others, option) && !slices.Contains(tenant.SettingNames, option) {
 			shown[i] = []byte(safetext.Redacted)
 		}
 	}

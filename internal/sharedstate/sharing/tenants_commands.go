@@ -34,6 +34,8 @@ func (s *Service) handleTenant(x *core.Ctx) {
 		Reply(x, t.rotate(words[0], words[2]))
 	case verb == "retire" && n == 1:
 		Reply(x, t.retire(words[0]))
+	case verb == "lock" && n == 1:
+		Reply(x, t.lock(words[0]))
 	case verb == "remove" && n == 1:
 		x.W.Error("ERR Removing a tenant deletes all its keys. To confirm, add DELETE-KEYS after the name")
 	case verb == "remove" && n == 2 && strings.EqualFold(words[1], "delete-keys"):
@@ -62,6 +64,9 @@ func (t *tenants) list(w *resp.Writer) {
 func writeTenant(w *resp.Writer, d *tenant.Definition, more ...string) {
 	if d.ScriptTimeLimitSet {
 		more = append([]string{"script-time-limit-set", "yes"}, more...)
+	}
+	if d.ManagedBy != "" {
+		more = append([]string{tenant.ManagedBy, d.ManagedBy}, more...)
 	}
 	w.Map(5 + len(tenant.SettingNames) + len(more)/2)
 	w.BulkString("name")
@@ -146,6 +151,14 @@ func (t *tenants) rotate(name, password string) error {
 func (t *tenants) retire(name string) error {
 	return t.update(name, func(_ *catalog.Catalog, d tenant.Definition) ([]sharedstate.Change, error) {
 		d.Passwords = d.Passwords[max(len(d.Passwords)-1, 0):]
+		return []sharedstate.Change{catalog.Store(d)}, nil
+	})
+}
+
+// lock removes all passwords, so that nobody can log in until rotate adds one.
+func (t *tenants) lock(name string) error {
+	return t.update(name, func(_ *catalog.Catalog, d tenant.Definition) ([]sharedstate.Change, error) {
+		d.Passwords = nil
 		return []sharedstate.Change{catalog.Store(d)}, nil
 	})
 }
