@@ -26,6 +26,7 @@ config:
 
 # The Service NAME-proxy for non-cluster clients. Database 0 is sharded and 1 to 15 are pinned, unless config has
 # cluster-databases or cluster-pinned-from. Once a database exists, it cannot be pinned or unpinned.
+# A write across slots in database 0 gets CROSSSLOT, unless config has proxy-split-writes: "yes".
 proxy:
   enabled: false
   serviceType: ClusterIP
@@ -33,7 +34,7 @@ proxy:
   annotations: {}
 
 # Each tenant gets the Secret NAME-tenant-TENANT with the keys `password` and `url`. Tenants need proxy.enabled.
-# One that is removed from here keeps its data.
+# One that is removed from here is locked, and keeps its data.
 #   jobs: {maxmemory: 1gb}
 #   cache: {sharded: true, maxmemory: 20gb, maxmemory-policy: allkeys-lru}
 tenants: {}
@@ -134,7 +135,7 @@ updateStrategy: WhenReady
 
 # The Jobs that run around an installation, upgrade or rollback.
 hooks:
-  # REPOSITORY:TAG, of version 0.4.0 or later. If empty, the nodes' image.
+  # REPOSITORY:TAG, of version 0.7.0 or later. If empty, the nodes' image.
   image: ""
   resources:
     requests:
@@ -149,8 +150,11 @@ terminationGracePeriodSeconds: 600
 podDisruptionBudget:
   enabled: true
 
-# These need the Prometheus Operator.
 metrics:
+  # With proxy.enabled, a scrape needs a token for the series of tenants. This is a Secret with the key `token`.
+  # If empty, the chart generates the Secret NAME-metrics.
+  existingSecret: ""
+  # These two need the Prometheus Operator.
   serviceMonitor:
     enabled: false
     interval: 30s

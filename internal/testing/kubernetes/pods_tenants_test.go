@@ -38,6 +38,8 @@ func TestPodsTenants(t *testing.T) {
 	require.Contains(t, url(), ":a%20new%2Fpassword@")
 
 	r.upgrade(t, "tenants.jobs=null")
+	require.Contains(t, r.ask(t, 0, "INFO", "tenants"), ",passwords=0,")
+	r.upgrade(t, "tenants.jobs.maxmemory=20mb")
 	require.Equal(t, "v", do("GET", "k"))
 	require.Equal(t, pods, r.incarnations(t))
 }

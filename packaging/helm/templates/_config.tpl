@@ -17,6 +17,7 @@ cluster-preferred-endpoint-type hostname
 {{- end }}
 {{- if (.Values.proxy).enabled }}
 {{ include "clusternode.proxyConfig" . }}
+metrics-token-file /etc/clusternode/metrics/token
 {{- end }}
 {{- if (.Values.dashboard).enabled }}
 {{ include "clusternode.dashboardConfig" . }}
@@ -99,7 +100,7 @@ include /etc/clusternode/auth/secrets.conf
 {{- fail (printf "config.%s is set by the chart. Use the values under archive" .) -}}
 {{- else if regexMatch "^proxy-(tls-)?port$" . -}}
 {{- fail (printf "config.%s is set by the chart. Use the value proxy.enabled" .) -}}
-{{- else if regexMatch "^(dir|port|daemonize|availability-zone|metrics-(port|tls)|cluster-(enabled|port|seeds|witness|announce-(ip|hostname|human-nodename)))$" . -}}
+{{- else if regexMatch "^(dir|port|daemonize|availability-zone|metrics-(port|tls|token-file)|cluster-(enabled|port|seeds|witness|announce-(ip|hostname|human-nodename)))$" . -}}
 {{- fail (printf "config.%s cannot be set, because the chart depends on its value. Remove it" .) -}}
 {{- end -}}
 {{- end }}

@@ -12,6 +12,10 @@ spec:
   endpoints:
     - port: metrics
       interval: {{ .Values.metrics.serviceMonitor.interval }}
+      {{- with include "clusternode.metricsSecret" . }}
+      authorization:
+        credentials: {name: {{ quote . }}, key: token}
+      {{- end }}
       # The alert rules need one job per cluster, whose targets differ only in the label instance.
       relabelings:
         - {action: replace, targetLabel: job, replacement: {{ printf "%s/%s" .Release.Namespace (include "clusternode.name" .) | quote }}}

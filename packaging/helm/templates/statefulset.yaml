@@ -114,6 +114,9 @@ spec:
             - {name: tmp, mountPath: /tmp}
             - {name: config, mountPath: /etc/clusternode/config, readOnly: true}
             - {name: auth, mountPath: /etc/clusternode/auth, readOnly: true}
+            {{- if include "clusternode.metricsSecret" . }}
+            - {name: metrics, mountPath: /etc/clusternode/metrics, readOnly: true}
+            {{- end }}
             {{- if include "clusternode.tlsSecret" . }}
             - {name: tls, mountPath: /etc/clusternode/tls, readOnly: true}
             {{- end }}
@@ -130,6 +133,13 @@ spec:
             defaultMode: 288 # 0440
             items:
               - {key: secrets.conf, path: secrets.conf}
+        {{- with include "clusternode.metricsSecret" . }}
+        - name: metrics
+          secret:
+            secretName: {{ quote . }}
+            defaultMode: 288 # 0440
+            optional: true # --no-hooks generates none
+        {{- end }}
         {{- with include "clusternode.tlsSecret" . }}
         - name: tls
           secret:

@@ -1,6 +1,8 @@
 {{- $release := include "clusternode.name" . }}
+{{- $lock := list "tenant" "lock" "--managed-by=helm" "--timeout=300000" }}
 {{- range $name, $tenant := .Values.tenants }}
 {{- if not (kindIs "invalid" $tenant) }}
+{{- $lock = append $lock (print "--except=" $name) }}
 {{- if not ($.Values.proxy).enabled }}
 {{- fail "tenants connect to the proxy. Set proxy.enabled=true" }}
 {{- end }}
@@ -28,8 +30,8 @@ data:
 {{- end }}
 {{- end }}
 ---
-# Adds or updates a tenant, after the pods are upgraded and a restore has ended. Nothing in the chart removes one.
-{{- $args := list "tenant" "add" $name "--if-needed" "--timeout=300000" }}
+# Adds, updates or unlocks a tenant, after the pods are upgraded and a restore has ended. Nothing in the chart removes one.
+{{- $args := list "tenant" "add" $name "--if-needed" "--managed-by=helm" "--timeout=300000" }}
 {{- if $tenant.sharded }}
 {{- $args = append $args "--sharded" }}
 {{- end }}
@@ -49,4 +51,9 @@ data:
 {{- end }}
 {{ include "clusternode.job" (dict "root" $ "name" $job "events" "post-install,post-upgrade,post-rollback" "weight" 2 "args" $args "connects" true "tenantSecret" $secret) }}
 {{- end }}
+{{- end }}
+{{- if (.Values.proxy).enabled }}
+---
+# Locks the tenants that have left the values. Without the proxy, none can connect.
+{{ include "clusternode.job" (dict "root" . "name" "lock" "events" "post-install,post-upgrade,post-rollback" "weight" 3 "args" $lock "connects" true) }}
 {{- end }}
