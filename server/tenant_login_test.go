@@ -22,8 +22,8 @@ func TestTenantLogins(t *testing.T) {
 	c.talk("get k;auth b a-password;auth a a-password;select 3;set k a;acl whoami;client info", "NOAUTH", "WRONGPASS", "OK", "OK", "OK", `"a"`, " db=3 ")
 	c.talk("auth a-password;get k;select 16;select -1;select "+fmt.Sprint(a), "OK", `"a"`, "out of range", "out of range", "out of range")
 	c.talk("hello 2 setname auth auth default b-password;set k b;select 3;exists k", "8.8.0", "OK", "OK", ":0")
-	c.talk("auth "+adminPassword+";dbsize;config set reported-redis-version 7.2.4;hello;select "+fmt.Sprint(a),
-		"OK", ":0", "OK", "7.2.4", "out of range")
+	tc.admin(1).talk("config set reported-redis-version 7.2.4", "OK")
+	c.talk("auth "+adminPassword+";dbsize;hello;select "+fmt.Sprint(a), "OK", ":0", "7.2.4", "out of range")
 	c.talk("auth b-password;get k;auth wrong;get k;reset;get k", "OK", `"b"`, "WRONGPASS", `"b"`, "RESET", "NOAUTH")
 
 	// A client that speaks to a backend itself gets no further than one of the proxy.
