@@ -82,7 +82,7 @@ func (r *restoreReport) whyNoKey() string {
 }
 
 func (r *restoreReport) changesMoreThanKeys() bool {
-	return r.Deleted+len(r.LibrariesLoaded)+len(r.TenantsCreated)+len(r.SharedChanged) > 0
+	return r.SearchRestored || r.Deleted+len(r.LibrariesLoaded)+len(r.TenantsCreated)+len(r.SharedChanged) > 0
 }
 
 func (r *restoreReport) printRestored() {

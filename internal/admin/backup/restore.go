@@ -105,6 +105,7 @@ type RestoreResult struct {
 
 	Indexes        int      `json:"indexes_restored,omitempty"`
 	IndexesLeftOut []string `json:"indexes_left_out,omitempty"`
+	SearchRestored bool     `json:"-"` // an index or a dictionary
 
 	SharedRestored bool     `json:"shared_restored,omitempty"`
 	SharedLeftOut  []string `json:"shared_left_out,omitempty"`

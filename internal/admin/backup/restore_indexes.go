@@ -5,6 +5,7 @@ import (
 
 	"clusternode/internal/admin/indexes"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/search/catalog"
 	"clusternode/rdb"
 )
 
@@ -33,6 +34,7 @@ func (w *writer) restoreIndexes() error {
 	leftOut, err := indexes.Copy{Wanted: wanted, Origin: w.indexes.Origin, Replace: w.Replace, DryRun: w.DryRun}.To(anyPrimary(w.target.view).Conn)
 	if err == nil {
 		result.Indexes = len(wanted.All()) - indexes.CountIndexes(leftOut)
+		result.SearchRestored = len(catalog.Diff(nil, wanted)) > len(leftOut)
 	}
 	result.IndexesLeftOut = slices.Concat(result.IndexesLeftOut, wanted.Invalid(), leftOut)
 	if result.Indexes > 0 && !w.DryRun {
