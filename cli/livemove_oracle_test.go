@@ -121,7 +121,7 @@ func startMixedLoad(t *testing.T, writes []string, servers []*testserver.Server)
 }
 
 // mixedWrite runs an operation on one connection, and reports whether it succeeded. It stops at the first error, and
-// tolerates only those of a failover.
+// tolerates only those of a failover or a cutover.
 func mixedWrite(t *testing.T, c *routedClient, key, operation string) bool {
 	if v, err := c.do(key, "EXISTS", key); err != nil || v.IsError() { // This finds the owner.
 		return false
@@ -137,7 +137,7 @@ func mixedWrite(t *testing.T, c *routedClient, key, operation string) bool {
 			return false
 		}
 		if code, _, _ := strings.Cut(v.Str, " "); v.IsError() && code != "BUSYGROUP" {
-			if code != "CLUSTERDOWN" && code != "MOVED" {
+			if code != "CLUSTERDOWN" && code != "MOVED" && code != "NOREPLICAS" {
 				t.Errorf("%q: %s", args, v.Str)
 			}
 			return false

@@ -113,7 +113,7 @@ func TestSubcommandsSurvive(t *testing.T) {
 				{nil, "add-node $3 $0 --primary-id $2", "is now a replica"},
 				{func() { cluster.awaitInfo(nodes[3], "master_link_status", "up") }, "verify $0", "equals"},
 				{nil, "failover $3", "is now the primary"},
-				{nil, "restart $0 --exec {port} --force --dry-run", "(primary)"},
+				{nil, "restart $0 --exec {port} --force --discard-unsaved --dry-run", "(primary)"},
 				{nil, "voters $0 set 3", "Fixed voters are on"},
 				{nil, "configure $0 SETTING", "hz"},
 				{nil, "rotate-secret $0 --new-file $secret --no-save", "was added"},

@@ -87,6 +87,7 @@ func (c *Cluster) awaitRestorePoint(after time.Time, primary func() *Node) {
 // during runs faults, and draws times from their period.
 func (r *archiveTrial) during(restores int, faults func()) {
 	r.c.t.Helper()
+	r.awaitProgress() // A restore of a time without keys fails.
 	from := time.Now()
 	faults()
 	r.awaitProgress()

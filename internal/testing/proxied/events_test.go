@@ -149,10 +149,12 @@ func TestTimeOfAFlushRestoresThePointBeforeIt(t *testing.T) {
 	n := start(t, "--archive-url", url, "--archive-max-delay", "1s")
 	n.do("CLUSTER ADDSLOTSRANGE 0 16383")
 	dryRun := func(at string) error {
-		_, err := n.tool("restore", n.Addr, "--from", url, "--at", at, "--dry-run")
+		_, err := n.tool("restore", n.Addr, "--from", url, "--at", at, "--replace", "--dry-run")
 		return err
 	}
+	n.do("SET first 1")
 	poll.NoError(t, func() error { return dryRun("latest") })
+	n.do("DEL first")
 	var pipeline strings.Builder
 	var replies []string
 	for i := range 100 {
