@@ -171,6 +171,9 @@ func (p *plan) initCommand() []string {
 			words = append(words, "--set", "cluster-pinned-from 0")
 		}
 	}
+	if !p.tenant && !p.pinned && !p.source.Cluster { // as in the sharded tenant that a smaller source would get
+		words = append(words, "--set", "proxy-split-writes yes")
+	}
 	for i := range p.size.Hosts {
 		words = append(words, "HOST"+strconv.Itoa(i+1))
 	}
