@@ -109,6 +109,8 @@ func TestSubscriber(t *testing.T) {
 	c.expect("SUBSCRIBE news;GET a;PING", `*[$"subscribe" $"news" :1]`, "-ERR Can't execute 'get'...", `*[$"pong" $""]`)
 	publisher.expect("SET a 1;PUBLISH news now;PUBLISH other now;GET a", "+OK", ":1", ":0", `$"1"`)
 	c.receives(`*[$"message" $"news" $"now"]`)
+	publisher.expect("PUBLISH news 1;PUBLISH news 2;PUBLISH other 3", ":1", ":1", ":0")
+	c.receives(`*[$"message" $"news" $"1"]`, `*[$"message" $"news" $"2"]`)
 	c.expect("UNSUBSCRIBE;GET a;SUBSCRIBE news", `*[$"unsubscribe" $"news" :0]`, `$"1"`, `*[$"subscribe" $"news" :1]`)
 
 	poll.Until(t, func() bool {
