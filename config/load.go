@@ -12,6 +12,7 @@ import (
 
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/encoding/textfile"
+	"clusternode/internal/sys/filemode"
 )
 
 // origin is where a line stands.
@@ -346,7 +347,7 @@ func (l *loader) finish() error {
 	}
 	if path := c.Path("logfile"); path != "" {
 		// The server could not say so later: it may be a daemon by then.
-		f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)
+		f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, filemode.File)
 		if err != nil {
 			d := byName["logfile"]
 			return l.fail(c.origins[d.index], d.Name, wordingf("Can't open the log file: %v", Reason(err)))

@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"clusternode/internal/encoding/textfile"
+	"clusternode/internal/sys/filemode"
 	"clusternode/resp"
 )
 
@@ -183,7 +184,7 @@ func (p *page) text() string {
 
 // replaceFile puts content in the place of a file so that a crash leaves the
 // old file or the new one.
-func replaceFile(path, content string) error { return replaceFileAs(path, content, 0o644) }
+func replaceFile(path, content string) error { return replaceFileAs(path, content, filemode.File) }
 
 // replaceFileAs is replaceFile with the permissions for a file that does not exist.
 func replaceFileAs(path, content string, mode os.FileMode) (err error) {
