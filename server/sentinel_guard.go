@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"clusternode/internal/command/core"
+	"clusternode/internal/encoding/glob"
 	"clusternode/internal/sentinel"
 )
 
@@ -25,9 +26,6 @@ var publicSentinelCommands = []string{
 	"sentinel|sentinels", "sentinel|ckquorum", "sentinel|myid", "sentinel|help", "sentinel|is-master-down-by-addr",
 }
 
-// sentinelCommandsOfOnePrimary concern only the primary that their first argument names.
-var sentinelCommandsOfOnePrimary = []string{"sentinel|failover", "sentinel|remove", "sentinel|set"}
-
 // sentinelRefusal is clientKind.refusal for the clients of a sentinel.
 func sentinelRefusal(c *conn, spec *core.Spec, args [][]byte) string {
 	name := spec.FullName()
@@ -35,25 +33,29 @@ func sentinelRefusal(c *conn, spec *core.Spec, args [][]byte) string {
 	if slices.Contains(publicSentinelCommands, name) || slices.Contains(publicSentinelCommands, container) {
 		return ""
 	}
-	var primary []byte // nil stands for all of them
-	if slices.Contains(sentinelCommandsOfOnePrimary, name) {
-		primary = args[2]
+	concerns := allPrimaries
+	switch name {
+	case "sentinel|failover", "sentinel|remove", "sentinel|set":
+		concerns = func(primary string) bool { return primary == string(args[2]) }
+	case "sentinel|reset":
+		concerns = func(primary string) bool { return glob.Match(args[2], []byte(primary)) }
 	}
-	if c.mayAdminister(primary) {
+	if c.mayAdminister(concerns) {
 		return ""
 	}
 	return errSentinelGuarded
 }
 
-// mayAdminister reports whether a sentinel obeys the client about a primary or, for nil, about all of them.
-func (c *conn) mayAdminister(primary []byte) bool {
+func allPrimaries(string) bool { return true }
+
+// mayAdminister reports whether a sentinel obeys the client in a matter that concerns some of its primaries.
+func (c *conn) mayAdminister(concerns func(primary string) bool) bool {
 	hasLoggedIn := c.s.PasswordRequired() || !c.scope.account.Load().User().NoPass()
 	if hasLoggedIn || c.local() || c.ip() == ipOfAddr(c.laddr) {
 		return true
 	}
 	for _, login := range c.s.sentinel.NodeLogins() {
-		concerned := primary == nil || string(primary) == login.Primary
-		if concerned && !slices.Contains(c.nodePasswords(), login.Password) {
+		if concerns(login.Primary) && !slices.Contains(c.nodePasswords(), login.Password) {
 			return false
 		}
 	}
@@ -90,7 +92,7 @@ func (c *conn) noteNodePassword(user, password []byte) bool {
 // sentinelCaller describes the sender of a SENTINEL command or of a hello message.
 func sentinelCaller(x *core.Ctx) sentinel.Caller {
 	c := connOf(x)
-	return sentinel.Caller{Anonymous: !c.mayAdminister(nil), IP: c.ip()}
+	return sentinel.Caller{Anonymous: !c.mayAdminister(allPrimaries), IP: c.ip()}
 }
 
 // sentinelCommand is the handler of SENTINEL.

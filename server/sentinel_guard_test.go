@@ -20,7 +20,7 @@ func TestSentinelGuardsAdministration(t *testing.T) {
 			}
 			return remote.scope.refusal(remote, spec, args) == ""
 		}
-		ofPrimary := []string{"sentinel failover m", "sentinel remove m", "sentinel set m quorum 2"}
+		ofPrimary := []string{"sentinel failover m", "sentinel remove m", "sentinel reset m", "sentinel set m quorum 2"}
 		ofAll := []string{
 			"sentinel monitor x 127.0.0.1 1 1", "sentinel reset *", "sentinel config get *", "sentinel info-cache m",
 			"sentinel simulate-failure help", "shutdown", "acl setuser x on", "client kill id 1", "client pause 1",

@@ -50,6 +50,9 @@ func TestSentinelCommands(t *testing.T) {
 		require.Equal(t, "+OK", c.do("SENTINEL", "CONFIG", "SET", "loglevel", "warning"))
 		require.Contains(t, c.do("SENTINEL", "CONFIG", "GET", "loglevel"), "warning")
 		require.Contains(t, n.configText(), "\nloglevel warning\n")
+		require.Equal(t, "+OK", c.do("SENTINEL", "CONFIG", "SET", "sentinel-pass", "hunter2"))
+		require.NotContains(t, c.do("SENTINEL", "CONFIG", "GET", "*"), "hunter2")
+		require.Contains(t, c.do("SENTINEL", "CONFIG", "GET", "sentinel-pass"), "hunter2")
 
 		info := c.do("INFO", "everything")
 		require.Contains(t, info, "redis_mode:sentinel")

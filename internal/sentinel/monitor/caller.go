@@ -42,10 +42,21 @@ func (m *Machine) believes(from Caller, g *group) bool {
 // maxAnonymousEpochStep keeps a caller from using up the epochs. Sentinels exchange theirs with each hello message.
 const maxAnonymousEpochStep = 1 << 16
 
-// considersVote reports whether a request for a vote counts. Behind NAT, a sentinel does not call from the address that
-// it announces, so it is enough to name a known candidate. A vote starts no failover.
-func (m *Machine) considersVote(from Caller, g *group, candidate string, epoch uint64) bool {
-	return m.believes(from, g) || g.sentinelByID(candidate) != nil && epoch <= m.epoch+maxAnonymousEpochStep
+// requestVote handles a request for a vote. Behind NAT, a sentinel does not call from the address that it announces, so
+// it is enough to name a known candidate. But while the primary is up, such a request postpones no failover.
+func (m *Machine) requestVote(from Caller, g *group, candidate string, epoch uint64) {
+	if m.believes(from, g) {
+		m.castVote(g, candidate, epoch)
+		return
+	}
+	if g.sentinelByID(candidate) == nil || epoch > m.epoch+maxAnonymousEpochStep {
+		return
+	}
+	holdUntil := g.holdUntil
+	m.castVote(g, candidate, epoch)
+	if !g.primary.sdown() {
+		g.holdUntil = holdUntil
+	}
 }
 
 // HelloFrom processes a hello message that a client has published to this sentinel. Such a message can name any primary,

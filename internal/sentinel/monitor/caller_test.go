@@ -21,6 +21,7 @@ func TestAnonymousCallerChangesNoPrimary(t *testing.T) {
 	require.Zero(t, epochAfterVote(outsider, "unknown", 1))
 	require.Zero(t, epochAfterVote(outsider, peer.m.id, maxEpoch))
 	require.EqualValues(t, 1, epochAfterVote(outsider, peer.m.id, 1), "a sentinel behind NAT")
+	require.Less(t, g.holdUntil, p.m.now, "it must not keep this one from a failover")
 	require.EqualValues(t, 2, epochAfterVote(sentinel, "unknown", 2))
 
 	hello := fmt.Sprintf("10.0.0.2,26379,%s,5,g0,10.0.0.2,%d,5", peer.m.id, firstNodePort)

@@ -113,8 +113,8 @@ func (m *Machine) isPrimaryDown(c *call) {
 		if g.primary.sdown() && !m.inTilt() {
 			down = 1
 		}
-		if candidate != "*" && m.considersVote(c.from, g, candidate, uint64(epoch)) {
-			m.castVote(g, candidate, uint64(epoch))
+		if candidate != "*" {
+			m.requestVote(c.from, g, candidate, uint64(epoch))
 			if answer.epoch = g.vote.epoch; g.vote.leader != "" {
 				answer.leader = g.vote.leader
 			}

@@ -105,6 +105,11 @@ func (m *Machine) config(c *call) {
 		var found [][2]string
 		for _, pattern := range c.args[1:] {
 			for _, pair := range m.configValues() {
+				// redis_exporter turns the reply to a pattern into metrics, and redacts none of it.
+				isSecret := pair[0] == "sentinel-pass" && pair[1] != ""
+				if isSecret && !strings.EqualFold(pattern, pair[0]) {
+					continue
+				}
 				if glob.MatchFold([]byte(pattern), []byte(pair[0])) && !slices.Contains(found, pair) {
 					found = append(found, pair)
 				}
