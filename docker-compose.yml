@@ -12,7 +12,7 @@
 #
 #   COMMIT              the commit that a newly built image reports, as packaging/commit prints it
 #   CLUSTER_PASSWORD    the password of clients and replicas; by default there is none
-#   CLUSTER_SECRET      authenticates and encrypts the cluster bus; set it whenever you set a password
+#   CLUSTER_SECRET      authenticates the cluster bus in place of the password
 #   CLUSTER_HOST        an address of the host, such as 192.168.1.5, to expose the cluster to other machines;
 #                       it needs CLUSTER_PASSWORD
 #   CLUSTER_DURABILITY  sync for synchronous replication; the default is async

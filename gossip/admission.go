@@ -12,7 +12,7 @@ import (
 type Guard uint8
 
 const (
-	// GuardNone admits any peer: clients need no password, and protected mode is off.
+	// GuardNone admits any peer: any client may run CLUSTER MEET, and protected mode is off.
 	GuardNone Guard = iota
 	// GuardLocal is protected mode. It is GuardPassword, but also admits any peer on this machine.
 	GuardLocal
@@ -28,8 +28,9 @@ type Admission struct {
 	Passwords []PasswordHash
 }
 
-var errNotAdmitted = errors.New("gossip: the nodes share no password, and one does not know the other as a member. " +
-	"If they belong together, give both the same cluster-secret or password, or send CLUSTER MEET to each of them")
+var errNotAdmitted = errors.New("gossip: one node does not recognize the other as a member, and they have proved " +
+	"no common password, which release 0.6.0 cannot. If they belong together, send CLUSTER MEET to each of them, " +
+	"or give both the same password or cluster-secret")
 
 // admissionPatience is how long a refusal is kept out of the log, because the peer may be about to be admitted. The
 // second CLUSTER MEET, or the news of a member, can arrive a moment after the peer.
@@ -109,4 +110,22 @@ func (m *mesh) complainOfAdmission(id, addr string) {
 			m.complain(addr, errNotAdmitted)
 		}
 	})
+}
+
+// learnKeys asks the linked members for their node keys. A link that has dropped its secret has proved none.
+func (m *mesh) learnKeys() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, p := range m.peers {
+		l, addr := p.ends[controlLink].link, p.addr
+		if l == nil || !p.member || m.closing {
+			continue
+		}
+		m.tasks.Go(func() {
+			found, proved, err := m.probe(addr, l.peer.id, slowestProbe)
+			if err == nil && found == l.peer {
+				m.keys.learn(found.id, proved)
+			}
+		})
+	}
 }

@@ -313,3 +313,24 @@ func TestInvitationExpires(t *testing.T) {
 	ring.invited["a"] = invitation{nodeKey{1}, time.Now()}
 	require.False(t, ring.knows("a", nodeKey{1}))
 }
+
+func TestKeysAreLearnedWhenTheSecretIsDropped(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	nodes := startCluster(t, 2, guardedBy("password"), func(c *Config) { c.Secret, c.SecretOptional = "secret", true })
+	for _, n := range nodes {
+		require.Empty(t, n.d.mesh.keys.memberKeys())
+		require.NoError(t, n.SetSecrets(Secrets{Alternate: "secret"}))
+		poll.Until(t, func() bool { return len(n.d.mesh.keys.memberKeys()) == 1 }, "the key")
+	}
+}
+
+// After an upgrade, a member may be at a new address when it shows its first key.
+func TestFirstKeyOfAMemberIsAccepted(t *testing.T) {
+	ring := newKeyring()
+	ring.learn("a", credentials{})
+	require.True(t, ring.knows("a", nodeKey{1}))
+	ring.learn("a", credentials{key: nodeKey{1}})
+	require.False(t, ring.knows("a", nodeKey{2}))
+	require.False(t, ring.knows("a", nodeKey{}))
+}

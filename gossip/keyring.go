@@ -30,13 +30,15 @@ func newKeyring() *keyring {
 	return &keyring{changed: make(chan struct{}, 1), members: map[string]nodeKey{}, invited: map[string]invitation{}}
 }
 
-// knows reports whether that key, or the lack of one, is expected of the node.
+// knows reports whether that key, or the lack of one, is expected of the node. A member that has run 0.6.0 so far may
+// return with any.
 func (r *keyring) knows(id string, key nodeKey) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	known, isMember := r.members[id]
 	invited := r.invited[id]
-	return isMember && known == key || invited.key == key && time.Now().Before(invited.until)
+	isInvited := invited.key == key && time.Now().Before(invited.until)
+	return isMember && (known == key || known == nodeKey{}) || isInvited
 }
 
 // contradicts reports whether the node has shown another key before.

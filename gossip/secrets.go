@@ -59,11 +59,15 @@ func (m *mesh) setSecrets(s Secrets) error {
 		return err
 	}
 	m.mu.Lock()
+	dropped := m.id.secret != nil && current == nil
 	m.id.secret, m.id.others = current, others
 	all := m.linksLocked()
 	m.mu.Unlock()
 	for _, l := range all {
 		m.reviewKeys(l)
+	}
+	if dropped {
+		m.learnKeys()
 	}
 	return nil
 }

@@ -78,6 +78,10 @@ func (h memberHost) Gate(f func())          { h.s.ks.Gate(f) }
 func (h memberHost) Replicas() int          { return h.s.repl.primary.LocalReplicaCount() }
 func (h memberHost) PasswordRequired() bool { return h.s.PasswordRequired() }
 
+func (h memberHost) AnybodyMayMeet() bool {
+	return !h.s.PasswordRequired() && h.s.access.Users.Default().User().MayRun("cluster|meet")
+}
+
 func (h memberHost) OperatorPasswords() []gossip.PasswordHash {
 	return h.s.access.Users.PasswordsFor("cluster|meet")
 }

@@ -30,6 +30,8 @@ type Host interface {
 	Replicas() int
 	// PasswordRequired reports whether clients must authenticate.
 	PasswordRequired() bool
+	// AnybodyMayMeet reports whether a client may run CLUSTER MEET without a login.
+	AnybodyMayMeet() bool
 	// OperatorPasswords returns the passwords with which a client may run CLUSTER MEET, in a stable order.
 	OperatorPasswords() []gossip.PasswordHash
 }

@@ -34,6 +34,7 @@ func (*host) AwaitCommit(time.Time) bool { return true }
 func (*host) Replicas() int              { return 1 }
 func (h *host) PasswordRequired() bool   { return h.password }
 
+func (h *host) AnybodyMayMeet() bool                   { return !h.password }
 func (*host) OperatorPasswords() []gossip.PasswordHash { return nil }
 
 func options(t *testing.T, h *host, directives ...string) Options {

@@ -1,11 +1,6 @@
 package member
 
-import (
-	"crypto/sha256"
-	"slices"
-
-	"clusternode/gossip"
-)
+import "clusternode/gossip"
 
 // secrets reads the cluster-secret directives.
 func (b *Member) secrets() gossip.Secrets {
@@ -25,22 +20,14 @@ func (b *Member) hookSecurity() {
 	})
 }
 
-// admission gives the bus the protection that the client port has.
+// admission asks of a new node what the client port asks of a client that sends CLUSTER MEET.
 func (b *Member) admission() gossip.Admission {
-	var a gossip.Admission
+	a := gossip.Admission{Passwords: b.host.OperatorPasswords()}
 	switch {
-	case b.host.PasswordRequired():
+	case !b.host.AnybodyMayMeet():
 		a.Guard = gossip.GuardPassword
 	case b.cfg.Bool("protected-mode"):
 		a.Guard = gossip.GuardLocal
-	}
-	if password := b.cfg.String("masterauth"); password != "" {
-		a.Passwords = append(a.Passwords, sha256.Sum256([]byte(password)))
-	}
-	for _, hash := range b.host.OperatorPasswords() {
-		if !slices.Contains(a.Passwords, hash) {
-			a.Passwords = append(a.Passwords, hash)
-		}
 	}
 	return a
 }
@@ -48,7 +35,7 @@ func (b *Member) admission() gossip.Admission {
 // ReviewPasswords tells the autopilot when clients begin or cease to need a password while the node has neither
 // cluster-secret nor tls-cluster. The autopilot waits in that state.
 func (b *Member) ReviewPasswords() {
-	only := b.node.Authentication() == "password"
+	only := b.host.PasswordRequired() && b.node.Authentication() == "password"
 	if b.onlyPasswords.Swap(only) != only && b.piloted() {
 		_ = b.configure() // fails when the node ends
 	}

@@ -5,9 +5,10 @@ import (
 	"slices"
 )
 
-// PasswordsFor returns the hashes of the passwords with which a client may run a command, which is given by its full
-// name. Those of the default user come first, and the others in the order of their users' names.
+// PasswordsFor returns the distinct hashes of the passwords with which a client may run a command, which is given by
+// its full name. Those of the default user come first, and the others in the order of their users' names.
 func (r *Registry) PasswordsFor(command string) (hashes [][sha256.Size]byte) {
+	seen := map[passwordHash]bool{}
 	def := r.Default().User()
 	others := slices.DeleteFunc(r.Users(), func(u *User) bool { return u.name == def.name })
 	for _, u := range append([]*User{def}, others...) {
@@ -15,7 +16,10 @@ func (r *Registry) PasswordsFor(command string) (hashes [][sha256.Size]byte) {
 			continue
 		}
 		for _, hash := range u.passwords {
-			hashes = append(hashes, hash)
+			if !seen[hash] {
+				seen[hash] = true
+				hashes = append(hashes, hash)
+			}
 		}
 	}
 	return hashes
