@@ -37,6 +37,10 @@ func (r *Restart) await(limit time.Duration, ready func(*topology.View) error) (
 			if err = ready(v); err == nil {
 				return v, nil
 			}
+			v.ReadZones()
+			if mixed := v.MixedReleases(); mixed != nil {
+				err = finalError{mixed}
+			}
 			v.Close()
 		}
 		switch {

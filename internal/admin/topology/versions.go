@@ -57,11 +57,14 @@ func (v *View) DescribeBuilds() (lines []string) {
 		}
 		lines = append(lines, b.String()+" runs on "+strings.Join(addrs[b], " ")+".")
 	}
-	if err := mixesReleases(v.Nodes, v.Builds); err != nil {
+	if err := v.MixedReleases(); err != nil {
 		lines = append(lines, err.Error()+".")
 	}
 	return lines
 }
+
+// MixedReleases fails if some members refuse others for their release. Call ReadZones first.
+func (v *View) MixedReleases() error { return mixesReleases(v.Nodes, v.Builds) }
 
 var before060, upTo060 = regexp.MustCompile(`^0\.[1-5]\.`), regexp.MustCompile(`^0\.[1-6]\.`)
 
