@@ -1,4 +1,4 @@
-// Package command is the released API of the command table and the handlers. It is frozen, and has no logic: its
+// Package command has aliases for the command table and the handlers. It has no logic: its
 // types are aliases, and its functions call those of the packages under internal/command. internal/command/core
 // documents the types and the rules for handlers.
 //
