@@ -26,6 +26,8 @@ type Admission struct {
 	Guard Guard
 	// Passwords are those that this node proves and accepts. Only the first maxPasswords count.
 	Passwords []PasswordHash
+	// Login is masterauth, if it is set. This node proves it too when it dials, but does not accept it.
+	Login []PasswordHash
 }
 
 var errNotAdmitted = errors.New("gossip: one node does not recognize the other as a member, and they have proved " +

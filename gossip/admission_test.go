@@ -26,7 +26,7 @@ func hashesOf(passwords ...string) (hashes []PasswordHash) {
 }
 
 func needing(passwords ...string) func() Admission {
-	return func() Admission { return Admission{GuardPassword, hashesOf(passwords...)} }
+	return func() Admission { return Admission{Guard: GuardPassword, Passwords: hashesOf(passwords...)} }
 }
 
 func guardedBy(passwords ...string) func(*Config) {

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
+	"slices"
 	"syscall"
 	"time"
 
@@ -68,7 +69,8 @@ func (m *mesh) connect(addr string, kind linkKind, expect string) (net.Conn, *se
 // connectAs is connect with a given identity. It gives up when ctx ends.
 func (m *mesh) connectAs(ctx context.Context, as identity, addr string, kind linkKind, expect string) (net.Conn, *session, error) {
 	if as.secret == nil {
-		as.passwords = m.currentAdmission().Passwords
+		a := m.currentAdmission()
+		as.passwords = slices.Concat(a.Login, a.Passwords)
 	}
 	if !m.tlsRequired.Load() {
 		conn, s, err := m.connectOnce(ctx, as, addr, kind, expect, false)

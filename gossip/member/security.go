@@ -1,6 +1,11 @@
 package member
 
-import "clusternode/gossip"
+import (
+	"crypto/sha256"
+	"slices"
+
+	"clusternode/gossip"
+)
 
 // secrets reads the cluster-secret directives.
 func (b *Member) secrets() gossip.Secrets {
@@ -28,6 +33,11 @@ func (b *Member) admission() gossip.Admission {
 		a.Guard = gossip.GuardPassword
 	case b.cfg.Bool("protected-mode"):
 		a.Guard = gossip.GuardLocal
+	}
+	if password := b.cfg.String("masterauth"); password != "" {
+		if hash := sha256.Sum256([]byte(password)); !slices.Contains(a.Passwords, hash) {
+			a.Login = append(a.Login, hash)
+		}
 	}
 	return a
 }
