@@ -44,7 +44,6 @@ type conn struct {
 	proxy proxyRole
 
 	queries          queryReplies
-	sentPasswords    *[]string   // those of a sentinel's nodes, see noteNodePassword
 	certificateWaits bool        // see applyCertificate
 	changesUsers     atomic.Bool // its command waits for a change of the shared users, and gets the reply in any case
 
@@ -76,20 +75,35 @@ type conn struct {
 	commitTimer   atomic.Bool // see watchCommit
 	aofFailures   uint32      // aof.Failures() when its pending commands began
 
-	multi    []queued
-	multiSz  int          // bytes of the queued commands
-	queueDB  int          // the database that is selected after them
-	queue    *queueBuffer // holds the first of them; nil while there are none
-	watch    watchState
-	subs     subscriber
-	track    invalidation.State
-	wrote    int64                 // the replication offset after its last write
-	replconf *replication.Replconf // the options it sent with REPLCONF, or nil
-	replica  *primary.Replica      // the replica on this connection, or nil
-	imports  *transfer.Import      // the slot import on this connection, or nil
+	multi   []queued
+	multiSz int          // bytes of the queued commands
+	queueDB int          // the database that is selected after them
+	queue   *queueBuffer // holds the first of them; nil while there are none
+	watch   watchState
+	subs    subscriber
+	track   invalidation.State
+	wrote   int64            // the replication offset after its last write
+	replica *primary.Replica // the replica on this connection, or nil
+	imports *transfer.Import // the slot import on this connection, or nil
 
 	netIn, netOut, commands int64
 	frozen                  *clientView // what CLIENT LIST shows during parkOffload
+
+	rare *rareState // nil until extra is called
+}
+
+// rareState is what few connections need. It is kept apart, so that a conn stays in its size class.
+type rareState struct {
+	replconf      *replication.Replconf // the options it sent with REPLCONF, or nil
+	published     *remoteCount          // nil until a PUBLISH has asked other nodes
+	nodePasswords []string              // those that it has sent to a sentinel, see noteNodePassword
+}
+
+func (c *conn) extra() *rareState {
+	if c.rare == nil {
+		c.rare = new(rareState)
+	}
+	return c.rare
 }
 
 // checkQuery closes a client whose unfinished command and queued transaction

@@ -57,7 +57,7 @@ func (s *Server) continueConn(k *stream, old *conn) {
 	c.in, old.in = old.in, nil
 	c.weight.accounting = &s.clients.accounting
 	c.waiter.Wake = c.wakeForSlotLock
-	c.replconf, c.replica, c.wrote, c.losses = old.replconf, old.replica, old.wrote, old.losses
+	c.rare, c.replica, c.wrote, c.losses = old.rare, old.replica, old.wrote, old.losses
 	c.killed.Store(old.killed.Load())
 	c.closing, c.ended = old.closing, old.ended
 	s.clients.byID.add(c)

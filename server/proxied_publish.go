@@ -35,13 +35,13 @@ func placeProxiedPublish(w *worker, c *conn, spec *core.Spec, args [][]byte) ver
 		return v
 	}
 	w.w.Buf = bytes.TrimSuffix(w.w.Buf, []byte(":1\r\n"))
-	if last := c.proxy.published; last.covers(c, args[1]) {
+	if last := c.extra().published; last.covers(c, args[1]) {
 		w.w.Int(last.receivers)
 		return finished
 	}
 	w.publisher.FlushBus()
 	tenant, count := c.scope.space(), &remoteCount{channel: bytes.Clone(args[1]), netIn: c.netIn}
-	c.proxy.published = count
+	c.extra().published = count
 	w.replyLater(c, func() int64 {
 		var peers []hub.Peer
 		for _, p := range s.bus.node.Peers(cluster.CapScripts) {

@@ -17,7 +17,6 @@ type proxyRole struct {
 	link       *incomingLink // nil unless its socket carries the clients of another node's proxy
 	subscriber atomic.Bool   // it has ClientProxied, and has subscribed
 	written    proxy.WriteMark
-	published  *remoteCount // nil until a PUBLISH has asked other nodes
 }
 
 // pipeEnd replaces the socket of a proxy client's connection. The other end belongs to the client's session, which is

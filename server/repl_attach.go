@@ -30,7 +30,7 @@ func (s *Server) handleSync(x *core.Ctx) {
 		x.W.Error(text)
 		return
 	}
-	r := s.repl.primary.NewReplica(c.replconf, c.addr, !psync, func() { c.owner.post(message{kind: messageHangUp, c: c}) })
+	r := s.repl.primary.NewReplica(c.extra().replconf, c.addr, !psync, func() { c.owner.post(message{kind: messageHangUp, c: c}) })
 	r.ClientID = c.ID
 	if text := s.repl.primary.RefuseForTypes(r); text != "" {
 		x.W.Error(text)
@@ -67,7 +67,7 @@ func continuesStream(repl *replstate.State, want *replication.Request) bool {
 // refuseSync is why the client cannot become a replica now, "" if it can.
 func (s *Server) refuseSync(x *core.Ctx, c *conn) string {
 	_, goroutines := c.tr.(*stream)
-	about := c.replconf
+	about := c.extra().replconf
 	switch {
 	case s.repl.failover.State() == failover.InProgress:
 		return "NOMASTERLINK Can't SYNC while failing over"

@@ -12,10 +12,10 @@ func (s *Server) handleReplconf(x *core.Ctx) {
 	if !c.Has(core.ClientPrimary) && s.repl.link.Verifier().Replconf(x.W, x.Args) {
 		return
 	}
-	if c.replconf == nil {
-		c.replconf = new(replication.Replconf)
+	if c.extra().replconf == nil {
+		c.extra().replconf = new(replication.Replconf)
 	}
-	do, problem := c.replconf.Parse(x.Args[1:], c.replica != nil)
+	do, problem := c.extra().replconf.Parse(x.Args[1:], c.replica != nil)
 	switch {
 	case problem != "":
 		x.W.Error(problem)
@@ -24,8 +24,8 @@ func (s *Server) handleReplconf(x *core.Ctx) {
 	case do == replication.ReplconfAcked:
 		c.replica.NoteIndexes(x.Args)
 		c.replica.NoteCompression(x.Args)
-		s.repl.primary.Acknowledged(c.replica, c.replconf.Ack, c.replconf.FAck)
-		s.repl.primary.Received(c.replica, c.replconf.RAck)
+		s.repl.primary.Acknowledged(c.replica, c.extra().replconf.Ack, c.extra().replconf.FAck)
+		s.repl.primary.Received(c.replica, c.extra().replconf.RAck)
 		if mismatch := s.repl.link.Verifier().Acknowledged(x.Args); mismatch {
 			s.repl.archive.RenewBase()
 		}

@@ -55,7 +55,7 @@ func (c *conn) mayAdminister(concerns func(primary string) bool) bool {
 		return true
 	}
 	for _, login := range c.s.sentinel.NodeLogins() {
-		if concerns(login.Primary) && !slices.Contains(c.nodePasswords(), login.Password) {
+		if concerns(login.Primary) && !slices.Contains(c.extra().nodePasswords, login.Password) {
 			return false
 		}
 	}
@@ -69,13 +69,6 @@ func ipOfAddr(addr string) netip.Addr {
 	return a.Addr().Unmap().WithZone("")
 }
 
-func (c *conn) nodePasswords() []string {
-	if c.sentPasswords == nil {
-		return nil
-	}
-	return *c.sentPasswords
-}
-
 // noteNodePassword remembers that the client of a sentinel without a password has sent that of monitored nodes, and
 // reports whether it has. user is the name that it has sent with it.
 func (c *conn) noteNodePassword(user, password []byte) bool {
@@ -83,8 +76,8 @@ func (c *conn) noteNodePassword(user, password []byte) bool {
 	if c.s.sentinel == nil || c.s.PasswordRequired() || !slices.ContainsFunc(c.s.sentinel.NodeLogins(), accepts) {
 		return false
 	}
-	if known := c.nodePasswords(); !slices.Contains(known, string(password)) {
-		c.sentPasswords = new(append(known, string(password)))
+	if known := &c.extra().nodePasswords; !slices.Contains(*known, string(password)) {
+		*known = append(*known, string(password))
 	}
 	return true
 }
