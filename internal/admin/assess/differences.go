@@ -28,11 +28,6 @@ var commandDifferences = []difference{
 		"docs/develop/scripting.md", "SCRIPT DEBUG YES and SYNC",
 	},
 	{
-		[]string{"keys"},
-		"KEYS reads one slot at a time, so its reply is not a point-in-time snapshot.",
-		compatibilityPage, "do not see a point-in-time snapshot",
-	},
-	{
 		[]string{"srandmember", "hrandfield", "zrandmember"},
 		"A negative count of SRANDMEMBER, HRANDFIELD and ZRANDMEMBER is limited.",
 		compatibilityPage, "A negative count is [limited]",
