@@ -2,6 +2,7 @@ package main
 
 import (
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -28,13 +29,17 @@ func TestEveryDirective(t *testing.T) {
 	require.NoError(t, os.Chdir(dir)) // the node has moved into its own
 	port, err := testserver.FreePort()
 	require.NoError(t, err)
+	proxyPort, err := testserver.FreePort()
+	require.NoError(t, err)
+	metricsPort, err := testserver.FreePort()
+	require.NoError(t, err)
 	cfg := config.New()
 	status := make(chan int)
 	go func() {
 		status <- runNode(cfg, []string{
 			"--port", strconv.Itoa(port), "--bind", "127.0.0.1", "--unixsocket", "sock", "--cluster-enabled", "yes",
 			"--dir", dir, "--logfile", filepath.Join(dir, "log"), "--syslog-enabled", "yes", "--maxmemory", "1gb",
-			"--appendonly", "yes",
+			"--appendonly", "yes", "--proxy-port", strconv.Itoa(proxyPort), "--metrics-port", strconv.Itoa(metricsPort),
 		})
 	}()
 	var nc net.Conn
@@ -43,6 +48,12 @@ func TestEveryDirective(t *testing.T) {
 		return err == nil
 	})
 	defer nc.Close()
+	scrape, err := http.NewRequest("GET", "http://127.0.0.1:"+strconv.Itoa(metricsPort)+"/metrics", nil)
+	require.NoError(t, err)
+	scrape.Header.Set("Authorization", "Bearer token")
+	page, err := http.DefaultClient.Do(scrape)
+	require.NoError(t, err)
+	require.NoError(t, page.Body.Close())
 	// Commands whose directives are read when they run.
 	_, err = nc.Write([]byte("DEBUG JMAP\r\nMODULE UNLOAD x\r\nCONFIG SET dbfilename x\r\nCLIENT LIST\r\nSHUTDOWN NOSAVE\r\n"))
 	require.NoError(t, err)

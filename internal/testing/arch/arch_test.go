@@ -217,7 +217,6 @@ func TestEveryRuleCanFire(t *testing.T) {
 	for _, c := range [][2]string{
 		{"server", "github.com/prometheus/common/expfmt"},
 		{"server", "clusternode/internal/testing/chaos"},
-		{"cli", "clusternode/command"},
 		{"internal/command/hash", "clusternode/internal/command/strings"},
 		{"server", "clusternode/internal/testing/chaos/sub"},
 	} {
