@@ -51,8 +51,11 @@ func TestEveryDirective(t *testing.T) {
 	scrape, err := http.NewRequest("GET", "http://127.0.0.1:"+strconv.Itoa(metricsPort)+"/metrics", nil)
 	require.NoError(t, err)
 	scrape.Header.Set("Authorization", "Bearer token")
-	page, err := http.DefaultClient.Do(scrape)
-	require.NoError(t, err)
+	var page *http.Response
+	poll.NoError(t, func() (err error) {
+		page, err = http.DefaultClient.Do(scrape)
+		return err
+	}, "the metrics port, which opens after the client port")
 	require.NoError(t, page.Body.Close())
 	// Commands whose directives are read when they run.
 	_, err = nc.Write([]byte("DEBUG JMAP\r\nMODULE UNLOAD x\r\nCONFIG SET dbfilename x\r\nCLIENT LIST\r\nSHUTDOWN NOSAVE\r\n"))
