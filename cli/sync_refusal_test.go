@@ -100,3 +100,16 @@ func TestSyncFailsIfAClientWritesToTheTarget(t *testing.T) {
 		})
 	}
 }
+
+func TestCheckExplainsTheRefusal(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	n := testserver.StartCluster(t, ourBinary(t), 1)[0]
+	succeed(t, "sync", startSyncSide(t, 0, 0).addr(), "--from", n.Addr, "--cutover", "--yes", "--method", "scan")
+	for _, advice := range []string{run(t, "check", n.Addr).out, doAll(t, n, "INFO health").Str} {
+		advice = strings.Join(strings.Fields(advice), " ")
+		require.Contains(t, advice, "sync has cut it over")
+		require.Contains(t, advice, "allow-writes")
+		require.NotRegexp(t, "CONFIG SET min-replicas|would lose", advice)
+	}
+}

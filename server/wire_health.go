@@ -17,6 +17,7 @@ func (s *Server) health(isReplica bool) *health.Report {
 		Paused: s.pause.Wanted(pausing.ForClient), ShuttingDown: s.life.leaving.underWay(), AOFBehind: s.pause.Wanted(pausing.ForDisk),
 		Clients: s.counters.Clients.Load() + int64(s.busStats().Links), MaxClients: s.lim.maxClients.Load(),
 		Memory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load(), TooFewReplicas: d&denyReplicas != 0, GoodReplicas: s.repl.primary.GoodReplicas(),
+		MinReplicas:      s.cfg.Int(health.RefusalSetting),
 		RDBFailed:        s.snaps.Stats().Failed,
 		AOFRewriteFailed: s.aof.Stats().RewriteFailures > 0 && s.cfg.Bool("appendonly"),
 		Replica:          isReplica, Link: s.repl.link.Health(), Followers: s.repl.primary.Followers(),

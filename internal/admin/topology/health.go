@@ -180,6 +180,12 @@ func (v *View) healthOf(n *Node, reports []nodeHealth) (h nodeHealth) {
 				h.settings[health.VersionSetting] = version
 			}
 		}
+		_, cutOver := health.WithoutRefusal(h.settings[health.RefusalSetting])
+		for i, f := range h.findings {
+			if cutOver && f.Kind == health.TooFewReplicas { // 0.6.0 advises lowering the minimum.
+				h.findings[i] = health.CutOver
+			}
+		}
 		return h
 	}
 	h.info = n.infoSection("default")
@@ -194,6 +200,7 @@ func (v *View) healthOf(n *Node, reports []nodeHealth) (h nodeHealth) {
 	if good, err := strconv.Atoi(client.InfoField(h.info, "min_slaves_good_slaves")); err == nil { // only with a minimum
 		least, _ := strconv.Atoi(h.settings["min-replicas-to-write"]) // 0 if it is unknown
 		f.TooFewReplicas = good < max(least, 1)
+		f.MinReplicas = int64(least)
 	}
 	if f.Replica {
 		voters := v.Voters()

@@ -77,7 +77,8 @@ func (v *View) unsavedOn(n *Node) (u unsaved) {
 	}
 	if info, tells := n.unsavedInfo(); tells {
 		u.users = list("changes of ACL users", strings.Fields(client.InfoField(info, "unsaved_users")))
-		u.settings = list("changes of settings", strings.Fields(client.InfoField(info, "unsaved_settings")))
+		settings := strings.Fields(client.InfoField(info, "unsaved_settings"))
+		u.settings = list("changes of settings", slices.DeleteFunc(settings, n.isRefusal))
 	} else if n.changedUsers() && !n.mayHaveSavedUsers() {
 		users, _ := n.users() // The statistics are reason enough.
 		names := slices.Sorted(maps.Keys(users))
@@ -92,6 +93,15 @@ func (v *View) unsavedOn(n *Node) (u unsaved) {
 		u.libraries = list("function libraries", slices.Sorted(maps.Keys(libraries)))
 	}
 	return u
+}
+
+// isRefusal reports whether a directive has the value with which sync closes a source. Nobody should save that value.
+func (n *Node) isRefusal(name string) bool {
+	if name != health.RefusalSetting {
+		return false
+	}
+	_, cutOver := health.WithoutRefusal(n.settings([]string{name})[name])
+	return cutOver
 }
 
 func (n *Node) unsavedInfo() (info string, tells bool) {

@@ -233,7 +233,7 @@ var Catalog = []State{
 	// Repair: [Renew it](../security/tls.md#renewal).
 	{Kind: CertificateExpiring, Warning: true, Alert: WarningAlert},
 	// `min-replicas-to-write` is not met.
-	// Repair: Restore the replicas.
+	// Repair: Restore the replicas. After a [cutover](../data/migrating.md#cutover), switch the clients instead.
 	{Kind: TooFewReplicas, Alert: ProblemAlert},
 	// A synchronous shard is waiting for a node.
 	// Repair: Restore that node.

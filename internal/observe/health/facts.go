@@ -20,6 +20,7 @@ type Facts struct {
 	CanEvict             bool  // the policy allows it, and there are such keys
 	CanCompress          bool  // value-compression may still make room
 	TooFewReplicas       bool  // for min-replicas-to-write
+	MinReplicas          int64 // its value, if known
 	GoodReplicas         int64 // those that count for it
 	RDBFailed            bool
 	AOFError             string

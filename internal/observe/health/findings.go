@@ -148,7 +148,10 @@ func (f *Facts) judgeDisk(l *findings) {
 }
 
 func (f *Facts) judgePrimary(l *findings) {
-	if f.TooFewReplicas {
+	switch {
+	case f.TooFewReplicas && f.MinReplicas >= RefusalBase:
+		*l = append(*l, CutOver)
+	case f.TooFewReplicas:
 		l.add(TooFewReplicas, fmt.Sprint("CONFIG SET min-replicas-to-write ", f.GoodReplicas), "refuses writes with NOREPLICAS: fewer replicas than min-replicas-to-write are connected and current. "+
 			"Restore its replicas. To accept writes with those that are left, run:")
 	}
