@@ -206,3 +206,11 @@ func TestRareElementDoesNotMultiplyTheEstimate(t *testing.T) {
 	require.False(t, m.Reliable)
 	require.InEpsilon(t, 40e6, m.Bytes, 0.01)
 }
+
+func TestRefusalOfACutoverIsNoSetting(t *testing.T) {
+	var n notes
+	compareSettings(map[string]string{"min-replicas-to-write": "1000000", "min-slaves-to-write": "1000000"}, false, &n)
+	require.Empty(t, n.findings)
+	compareSettings(map[string]string{"min-replicas-to-write": "1000001"}, false, &n)
+	require.Equal(t, []string{"note not-carried"}, namesOf(n.findings))
+}

@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/observe/health"
 	"clusternode/resp"
 )
 
@@ -81,6 +82,9 @@ func compareSettings(values map[string]string, ours bool, n *notes) settings {
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		value := values[name]
 		d := config.Lookup(name)
+		if d != nil && d.Name == health.RefusalSetting { // A new cluster must not inherit the refusal of a cutover.
+			value, _ = health.WithoutRefusal(value)
+		}
 		switch {
 		case d == nil:
 			if !slices.Contains([]string{"", "0", "no"}, value) {
