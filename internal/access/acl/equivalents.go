@@ -17,46 +17,37 @@ var equivalents = map[string][]string{
 	"commandlog|reset":  {"slowlog|reset"},
 }
 
-// denyEquivalents denies each such command if rules deny all of its originals by name, and none allows it by name. The
+// denyEquivalents denies each such command if all of its originals are denied, unless a rule allows it by name. The
 // result depends only on commandRules, so it is the same when those are read back.
 func (s *Selector) denyEquivalents() {
-	for name, originals := range equivalents {
+	allows := func(name string) bool {
 		spec := s.catalog.byName[name]
-		if spec == nil {
-			continue
+		return spec == nil || s.allowed[spec.ID()]
+	}
+	for name, originals := range equivalents {
+		if spec := s.catalog.byName[name]; spec != nil {
+			granted, named := s.grants(spec)
+			s.allowed[spec.ID()] = named || granted && slices.ContainsFunc(originals, allows)
 		}
-		rule := s.decidingRule(spec)
-		// A rule for the parent names the command only if that is new too.
-		named := slices.Contains(s.commandRules, "+"+name) || rule == "+commandlog"
-		bypasses := !slices.ContainsFunc(originals, func(original string) bool { return !s.deniesByName(original) })
-		s.allowed[spec.ID()] = rule[0] == '+' && (named || !bypasses)
 	}
 }
 
-func (s *Selector) deniesByName(name string) bool {
-	spec := s.catalog.byName[name]
-	if spec == nil {
-		return false
-	}
-	rule := s.decidingRule(spec)
-	return rule[0] == '-' && rule[1] != '@'
-}
-
-// decidingRule returns the last rule that covers a command.
-func (s *Selector) decidingRule(spec *core.Spec) string {
+// grants reports whether the rules allow a command, and whether one that names it has not been revoked since.
+func (s *Selector) grants(spec *core.Spec) (granted, named bool) {
 	covers := func(spec *core.Spec, name string) bool {
 		if category, ok := strings.CutPrefix(name, "@"); ok {
 			return slices.Contains(spec.AllCategories().Names(), category)
 		}
 		return name == spec.FullName()
 	}
-	for _, rule := range slices.Backward(s.commandRules) {
-		if covers(spec, rule[1:]) || spec.Parent() != nil && covers(spec.Parent(), rule[1:]) {
-			return rule
+	granted = s.fromAll
+	for _, rule := range s.commandRules {
+		name := rule[1:]
+		if covers(spec, name) || spec.Parent() != nil && covers(spec.Parent(), name) {
+			granted = rule[0] == '+'
+			// A rule for the parent names the command only if that is new too.
+			named = granted && (named || name == spec.FullName() || name == "commandlog")
 		}
 	}
-	if s.fromAll {
-		return "+@all"
-	}
-	return "-@all"
+	return granted, named
 }

@@ -25,7 +25,14 @@ func TestDeniedCommandsHaveNoNewerEquivalent(t *testing.T) {
 		"+@all -slowlog|get":                           flush + "commandlog|reset ",
 		"+@all -slowlog +commandlog":                   flush + log,
 		"+@all -@dangerous":                            "",
-		"+cluster":                                     "cluster|flushslot ",
+		"+cluster":                                     "",
+		"+cluster +flushdb":                            "cluster|flushslot ",
+		"+cluster +cluster|flushslot +trimslots":       flush,
+		"+cluster|flushslot +@admin":                   "cluster|flushslot " + log,
+		"+@read +@write -@dangerous +cluster":          "",
+		"+@all -flushall -flushdb -@dangerous +@admin": log,
+		"+cluster|flushslot -@dangerous +@admin":       log,
+		"+commandlog +@admin -slowlog":                 log,
 	} {
 		words := strings.Fields(rules)
 		for range 2 { // the second time, from the saved form
