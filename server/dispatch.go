@@ -306,11 +306,9 @@ func (w *worker) route(c *conn, spec *core.Spec) (v verdict, stopped bool) {
 			return finished, true
 		}
 	} else if w.s.pause.Until.Load() != 0 && w.s.pause.holds(w.cx.Now, spec, c) {
-		if c.scope.forwarded && w.s.life.leaving.drain.finalSince.Load() != nil {
-			w.refuse(c, spec, errStopping, asRedirection)
-			return finished, true
-		}
-		return w.parkUntilUnpaused(c, parkPause), true
+		return w.parkUnlessDraining(c, spec, parkPause), true
+	} else if w.unitIsHeld() {
+		return w.parkUnlessDraining(c, spec, parkScriptHold), true
 	} else if anyHeld(&w.s.slotMoves.holds) && w.holdsSlot(c, spec) {
 		return w.parkUntilUnpaused(c, parkSlotHold), true
 	}
@@ -318,6 +316,15 @@ func (w *worker) route(c *conn, spec *core.Spec) (v verdict, stopped bool) {
 		return w.route(c, spec)
 	}
 	return finished, false
+}
+
+// parkUnlessDraining is parkUntilUnpaused, except that a proxy must repeat its command once the connections are closing.
+func (w *worker) parkUnlessDraining(c *conn, spec *core.Spec, reason parkReason) verdict {
+	if c.scope.forwarded && w.s.life.leaving.drain.finalSince.Load() != nil {
+		w.refuse(c, spec, errStopping, asRedirection)
+		return finished
+	}
+	return w.parkUntilUnpaused(c, reason)
 }
 
 // runTimed is run for a command that is timed by itself. A batch times several commands together instead.

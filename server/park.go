@@ -26,10 +26,11 @@ const (
 	parkReplicaLag   // the tenant writes faster than the replicas receive
 
 	// The next command cannot get its locks, or is paused (dispatch.go).
-	parkSlotLock // another command has locked one of its slots
-	parkGate     // it needs the global lock, and a long command is running
-	parkPause    // CLIENT PAUSE, a failover or a shutdown
-	parkSlotHold // one of its slots is changing its owner
+	parkSlotLock   // another command has locked one of its slots
+	parkGate       // it needs the global lock, and a long command is running
+	parkPause      // CLIENT PAUSE, a failover or a shutdown
+	parkSlotHold   // one of its slots is changing its owner
+	parkScriptHold // it is a tenant's script, and the node is shutting down
 
 	// The last command has not replied yet.
 	parkOffload // it runs on a pooled worker, which owns the connection meanwhile
@@ -80,16 +81,21 @@ func (c *conn) wakeForSlotLock() { c.wake(parkSlotLock) }
 // offloaded reports whether the connection's command runs on a pooled worker.
 func (c *conn) offloaded() bool { return c.parked == parkOffload }
 
-// paused reports whether the connection waits for the end of a pause, of the node or of a slot.
-func (c *conn) paused() bool { return c.parked == parkPause || c.parked == parkSlotHold }
+// paused reports whether the connection waits for the end of a pause, of the node, a slot or the tenants' scripts.
+func (c *conn) paused() bool {
+	return c.parked == parkPause || c.parked == parkSlotHold || c.parked == parkScriptHold
+}
 
 // pausedOrBlocked reports whether the connection may wait for an unlimited time. Redis calls such a client blocked.
 func (c *conn) pausedOrBlocked() bool { return c.paused() || c.parked == parkBlocked }
 
-// pauseFor returns the pause that a connection waits for with parkPause or parkSlotHold.
+// pauseFor returns the pause that a connection waits for while it is paused.
 func (s *Server) pauseFor(reason parkReason) *pausing.Pause {
-	if reason == parkSlotHold {
+	switch reason {
+	case parkSlotHold:
 		return &s.slotMoves.holds.Lot
+	case parkScriptHold:
+		return &s.scripting.tenantHold
 	}
 	return &s.pause.Pause
 }
@@ -102,9 +108,10 @@ type pausedConn struct {
 
 func (p pausedConn) Resume() { p.c.wake(p.reason) }
 
-// parkUntilUnpaused sets the bound command aside, for parkPause or parkSlotHold. It runs again at once if the pause
-// has ended meanwhile. An offloaded command is parked already, and its worker calls awaitUnpaused instead.
+// parkUntilUnpaused sets the bound command aside, for one of the reasons of conn.paused. It runs again at once if
+// the pause has ended meanwhile. An offloaded command is parked already, and its worker calls awaitUnpaused instead.
 func (w *worker) parkUntilUnpaused(c *conn, reason parkReason) verdict {
+	w.scripts.held = reason == parkScriptHold
 	if !c.offloaded() {
 		c.park(reason)
 		w.s.pauseFor(reason).Add(pausedConn{c, reason})
@@ -113,9 +120,12 @@ func (w *worker) parkUntilUnpaused(c *conn, reason parkReason) verdict {
 }
 
 // awaitUnpaused blocks a pooled worker until the current pauses have ended. It must have left the keyspace.
-func (s *Server) awaitUnpaused() {
-	s.pauseFor(parkPause).Await()
-	s.pauseFor(parkSlotHold).Await()
+func (w *worker) awaitUnpaused() {
+	if w.scripts.held {
+		w.s.pauseFor(parkScriptHold).Await()
+	}
+	w.s.pauseFor(parkPause).Await()
+	w.s.pauseFor(parkSlotHold).Await()
 }
 
 // leavePause removes a paused connection from the queue of its pause.

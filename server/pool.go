@@ -275,7 +275,7 @@ func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan
 		if limit != nil {
 			<-limit
 		}
-		p.s.awaitUnpaused()
+		w.awaitUnpaused()
 		if limit != nil {
 			limit <- struct{}{}
 		}

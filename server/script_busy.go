@@ -9,6 +9,7 @@ import (
 	"clusternode/config"
 	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
+	"clusternode/internal/netx/pausing"
 	"clusternode/internal/script"
 	"clusternode/internal/script/locks"
 	"clusternode/internal/script/store"
@@ -38,6 +39,10 @@ type scripting struct {
 	scheduler     *locks.Scheduler
 	busyOfTenants atomic.Int64 // scripts
 	endTenantsAt  atomic.Int64 // when a shutdown ends their long scripts that have not written, or 0
+
+	// See script_shutdown.go.
+	tenantUnits atomic.Int64  // the tenants' script units that have their first locks
+	tenantHold  pausing.Pause // holds back new ones
 }
 
 // longScript is a script that has run long enough for other clients to see and kill it.

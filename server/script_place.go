@@ -107,12 +107,16 @@ func (w *worker) runUnit(c *conn, spec *core.Spec, args [][]byte) verdict {
 	offload := w.l != nil && (long || w.s.ks.GateWanted() && !w.s.scripting.overtakesGate(u.budget))
 	// A paused unit waits on its loop, where it takes no place in the pool and ends with its
 	// client. That needs its flags, which a script that is not compiled yet does not have.
-	if offload && (w.s.pause.Until.Load() == 0 || program == nil && spec != w.s.specs.exec) {
+	if offload && (w.s.pause.Until.Load() == 0 && !w.unitIsHeld() || program == nil && spec != w.s.specs.exec) {
 		return tooLong
 	}
 	spec = w.s.scripting.specFor(spec, program)
 	if v, locked := w.lock(c, spec); !locked {
 		return v
+	}
+	if u.budget.confined() { // before route looks at the hold, so that awaitScripts misses no unit
+		w.s.scripting.tenantUnits.Add(1)
+		defer w.s.scripting.tenantUnits.Add(-1)
 	}
 	u.c, u.args, u.program, u.began = c, args, program, w.last
 	u.scope = &c.scope

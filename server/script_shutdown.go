@@ -5,6 +5,7 @@ import (
 
 	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
+	"clusternode/internal/netx/pausing"
 )
 
 // A node that closes during a script abandons it: its writes stay in memory, but must
@@ -44,11 +45,23 @@ func (run *shutdownRun) blockedByScript(now bool) bool {
 	}
 }
 
-// awaitScripts lets the long scripts that are running now end. A failover would pause all writes for that time, and
-// might time out. It reports false if the shutdown was aborted.
+// unitIsHeld reports whether the worker is about to start a tenant's script unit that a shutdown holds back.
+func (w *worker) unitIsHeld() bool {
+	return w.scripts.unit.budget.confined() && w.s.scripting.tenantHold.Until.Load() != 0
+}
+
+// releaseScripts ends the hold of awaitScripts.
+func (run *shutdownRun) releaseScripts() { run.s.scripting.tenantHold.Release(pausing.ForShutdown) }
+
+// awaitScripts holds back the tenants' new scripts, and lets those end that are running now, as well as other long ones.
+// The pause of a failover or of the shutdown would stop all writes for that time, and a failover might time out. It
+// reports false if the shutdown was aborted.
 func (run *shutdownRun) awaitScripts() bool {
-	s := run.s
-	for now := s.sinceStart(); s.scripting.runsSince(now); {
+	s, t := run.s, &run.s.scripting
+	t.tenantHold.Hold(pausing.ForShutdown)
+	now := s.sinceStart()
+	run.metLongScript = t.runsSince(now)
+	for t.runsSince(now) || t.tenantUnits.Load() > 0 {
 		select {
 		case <-time.After(replicaPoll):
 		case <-run.abort:

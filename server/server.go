@@ -358,6 +358,7 @@ func (s *Server) teardown() {
 	}
 	s.pause.Close()
 	s.slotMoves.holds.Lot.Close()
+	s.scripting.tenantHold.Close()
 	s.tasks.Wait()
 	s.aof.Close()
 	s.keyMoves.Close()

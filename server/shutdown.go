@@ -90,6 +90,8 @@ type shutdownRun struct {
 	final   atomic.Bool   // see shutdown.exiting; set under shutdown.mu
 	decided chan struct{}
 	err     error
+
+	metLongScript bool // in the last awaitScripts
 }
 
 // Shutdown ends the node as SHUTDOWN does: replicas get what they have not got yet
@@ -164,6 +166,7 @@ func (run *shutdownRun) carry() {
 	if run.err != nil {
 		s.deny(denyStopping, false)
 		s.pause.Release(pausing.ForShutdown)
+		run.releaseScripts()
 		switch run.err {
 		case errShutdownAborted:
 			s.log.Notice("Shutdown manually aborted.")
@@ -211,6 +214,9 @@ func (run *shutdownRun) prepare() (err error) {
 	}()
 	leaving.waitsFor(limit)
 	if !leaving.drain.closeProxy(limit, run.abort) {
+		return errShutdownAborted
+	}
+	if s.bus != nil && s.bus.OwnsSlots() && !run.awaitScripts() {
 		return errShutdownAborted
 	}
 	if s.bus != nil {
@@ -314,16 +320,21 @@ func (run *shutdownRun) leaveSlots() error {
 	if s.bus == nil {
 		return nil
 	}
-	mayFailOver := f.Failover || !f.Now
-	if mayFailOver && !run.awaitScripts() {
+	if !run.awaitScripts() {
 		return errShutdownAborted
 	}
+	s.life.leaving.waitsFor(time.Duration(s.cfg.Int("shutdown-timeout")) * time.Second)
 	if !f.Now && !run.awaitQueues() {
 		return errShutdownAborted
 	}
 	wasReplica := s.repl.Replica.Load()
 	if f.Failover && !s.bus.FailOver(run.abort) || !f.Failover && !f.Now && !s.bus.HandOver(run.abort) {
 		return errShutdownAborted
+	}
+	// After a failover, the held scripts are redirected to the new primary. Without one, they would delay the draining of
+	// the proxy, so they run here, unless the shutdown has had to wait for a long script already.
+	if !s.bus.OwnsSlots() || !run.metLongScript {
+		run.releaseScripts()
 	}
 	// The files should have the replication ID of the new primary, which forgets the old one if it restarts too.
 	for end := time.Now().Add(rejoinWait); !wasReplica && s.busReplica() && !s.repl.link.Up() && time.Now().Before(end); {

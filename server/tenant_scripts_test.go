@@ -27,6 +27,7 @@ func TestTenantScripts(t *testing.T) {
 		tc.step("API", checkTenantScriptAPI)
 		tc.step("busy", checkTenantBusy)
 		tc.step("time limit", checkScriptTimeLimit)
+		tc.step("aborted shutdown", checkAbortedShutdownReleasesScripts)
 		tc.step("neighbors", checkScriptNeighbors)
 		tc.step("shutdown", checkShutdownEndsTenantScript)
 	})
@@ -149,6 +150,59 @@ func checkScriptNeighbors(tc *tenantCluster) {
 		<-granted
 		poll.Until(tc.t, func() bool { return !s.ks.GateWanted() })
 	}
+}
+
+// awaitHeldScripts waits until a shutdown holds back so many scripts.
+func (n *testNode) awaitHeldScripts(count int64) {
+	n.t.Helper()
+	poll.Until(n.t, func() bool {
+		hold := &n.s.scripting.tenantHold
+		return hold.Until.Load() != 0 && hold.Blocked.Load() == count
+	})
+}
+
+// SHUTDOWN NOW waits for a script without a pause. New scripts wait on their loop, or in the pool if they are large.
+func checkAbortedShutdownReleasesScripts(tc *tenantCluster) {
+	n, admin, stopper := tc.nodes[0], tc.admin(0), tc.admin(0)
+	admin.talk("CONFIG SET busy-reply-threshold 0", "OK")
+	long, small, large, writer := tc.login(1, "pin1"), tc.login(1, "pin2"), tc.login(0, "pin2"), tc.login(1, "pin2")
+	long.send("EVAL", "redis.call('set', 'k', 'half') "+endlessScript, "0")
+	n.awaitWritingScript()
+	stopper.send("SHUTDOWN", "NOW")
+	n.awaitHeldScripts(0)
+	const get = "return redis.call('get', 'held')"
+	small.send("EVAL", get, "0")
+	large.send("EVAL", get+strings.Repeat(" ", inlineCompileLimit), "0")
+	n.awaitHeldScripts(2)
+	writer.talk("SET held before", "OK")
+	admin.talk("SHUTDOWN ABORT", "OK")
+	stopper.talk("", "Errors trying to SHUTDOWN")
+	small.talk("", "before")
+	large.talk("", "before")
+	admin.talk("SCRIPT KILL", "OK")
+	long.talk("", "Script killed")
+}
+
+// A script that arrives while a shutdown waits for another one must not delay the failover.
+func TestShutdownSendsNewTenantScriptsToSuccessor(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	tc := startTenantCluster(t, 1, "--busy-reply-threshold", "0", "--repl-diskless-sync-delay", "0")
+	tc.add("first", "SLOT", "7", "script-time-limit", noTimeLimit)
+	tc.add("second", "SLOT", "8")
+	tc.replicate(0)
+	n, admin, first, second := tc.nodes[0], tc.admin(0), tc.login(1, "first"), tc.login(1, "second")
+	first.send("EVAL", "redis.call('set', 'k', 'half') "+endlessScript, "0")
+	n.awaitWritingScript()
+	tc.admin(0).send("SHUTDOWN", "FAILOVER")
+	n.awaitHeldScripts(0)
+	second.send("EVAL", "return redis.call('incr', 'n')", "0")
+	n.awaitHeldScripts(1)
+	tc.login(1, "second").talk("SET n 10", "OK")
+	admin.talk("SCRIPT KILL", "OK")
+	require.Equal(t, ":11", second.read())
+	n.awaitExit()
+	require.Contains(t, tc.do(2, "INFO", "commandstats"), "cmdstat_eval:calls=1,")
 }
 
 // The shutdown ends scripts after a second, unless they have written.

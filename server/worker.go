@@ -130,7 +130,8 @@ type handOffState struct {
 
 // workerScripts is a worker's state for Lua scripts (script_*.go).
 type workerScripts struct {
-	prefetched int // script commands ahead in the pipeline; see prefetchScripts
+	prefetched int  // script commands ahead in the pipeline; see prefetchScripts
+	held       bool // the last command that it paused waits with parkScriptHold
 	unit       scriptUnit
 	run        scriptRun
 	locks      locks.Set // held by unit
