@@ -83,6 +83,25 @@ func TestScriptsThatLeaveTheirSlotDoNotDeadlock(t *testing.T) {
 	}
 }
 
+// A script that has had no effect waits for a busy slot without its locks, which other scripts need.
+func TestScriptWaitsForBusySlotWithoutItsLocks(t *testing.T) {
+	t.Parallel()
+	n := startCluster(t, 1, false)[0]
+	long, reader, other := n.dial(), n.dial(), n.dial()
+	other.do("CONFIG", "SET", "busy-reply-threshold", "0")
+	long.send("EVAL", "redis.call('SET', KEYS[1], 'half')"+luaAwaitGo+"redis.call('SET', KEYS[1], 'whole')", "1", "a")
+	n.awaitScriptWrite()
+	const read = "local v = redis.call('GET', 'a') return {v, redis.call('INCR', KEYS[1])}"
+	reader.send("EVAL", read, "1", "b")
+	poll.Until(t, func() bool {
+		p := n.s.scripting.cache.ByBody([]byte(read))
+		return p != nil && locks.Reach(p.Reach.Load()) == locks.AnySlot
+	})
+	require.Equal(t, ":1", other.do("EVAL", "return redis.call('INCR', 'b')", "1", "c"))
+	other.do("SUBSCRIBE", "go")
+	require.Equal(t, `*[$"whole" :2]`, reader.read())
+}
+
 func TestReachOfScripts(t *testing.T) {
 	t.Parallel()
 	s := startNode(t, false).s

@@ -87,6 +87,7 @@ func (r *scriptRun) call(args [][]byte) (abort error) {
 		if err := w.commitToRun(); err != nil {
 			return err
 		}
+		w.scripts.unit.hadEffect = true
 	}
 	if r.long == nil && w.isLong(c, spec) {
 		w.becomeLong()

@@ -1,8 +1,10 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"runtime"
+	"time"
 
 	"clusternode/internal/command/core"
 	"clusternode/internal/push/hub"
@@ -13,6 +15,42 @@ import (
 
 // errRestart ends a run that has had no effect. No client gets it.
 var errRestart = errors.New("ERR Script must run again")
+
+const (
+	// slotPatience is how long a script that can start again waits for a slot while it holds others.
+	slotPatience = 10 * time.Millisecond
+	// maxSlotRestarts is how often it starts again for that reason. Slots that are busy in turn must not starve it.
+	maxSlotRestarts = 4
+)
+
+// slotRestarts records how a command has given up its locks for busy slots.
+type slotRestarts struct {
+	count int
+	slot  slots.Slot // the last one, which the next run locks at its start
+}
+
+// untouched reports whether the unit is a single script that has had no effect.
+func (u *scriptUnit) untouched() bool { return u.program != nil && !u.hadEffect }
+
+// awaitSlot sleeps until it has locked a slot. A long wait, such as for a tenant's script, would stall all scripts that
+// need crossSlotLock. The unit therefore starts again if it can, and waits for the slot without holding any lock.
+func (w *worker) awaitSlot(s slots.Slot) error {
+	u := &w.scripts.unit
+	// A function may have changed its library's variables.
+	repeatable := u.untouched() && u.program.Library == nil && !u.scope.replays
+	if !repeatable || !w.scripts.locks.Has(crossSlotLock) || u.restarts.count == maxSlotRestarts {
+		w.x.LockSlots([]slots.Slot{s})
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), slotPatience)
+	defer cancel()
+	if w.x.LockSlotsUnless([]slots.Slot{s}, ctx.Done()) {
+		return nil
+	}
+	u.restart = true
+	u.restarts = slotRestarts{count: u.restarts.count + 1, slot: s}
+	return errRestart
+}
 
 // commitToRun is called before a script has an effect or takes a further lock. A tentative unit needs crossSlotLock for
 // that, and cannot wait for it while it holds its slot. If the lock is busy, the unit starts again and waits then.
@@ -45,7 +83,9 @@ func (w *worker) acquire(s slots.Slot) error {
 			continue
 		}
 		w.becomeLong()
-		w.x.LockSlots([]slots.Slot{s})
+		if err := w.awaitSlot(s); err != nil {
+			return err
+		}
 		break
 	}
 	w.scripts.locks.Add(s)

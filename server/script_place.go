@@ -36,12 +36,15 @@ type scriptUnit struct {
 	overdue int64 // when it was first seen to have run for longCommand, or 0
 	budget  scriptBudget
 
+	restarts slotRestarts // of the command's earlier runs too
+
 	releaseBus func() // nil unless it has suspended the cluster bus
 
 	allSlots  bool // it holds every slot
 	usedGate  bool
 	tentative bool // it lacks crossSlotLock and may need it; see commitToRun
-	restart   bool // it needs crossSlotLock, or its function was replaced, before it had any effect
+	hadEffect bool // a script has called a command that must not be repeated
+	restart   bool // it needs a busy lock, or its function was replaced, before it had any effect
 	abandoned bool // the node is shutting down, and the effects are discarded
 }
 
@@ -75,17 +78,20 @@ func (w *worker) placeScripts(c *conn, spec *core.Spec, args [][]byte) verdict {
 	}
 	t := &w.s.scripting
 	budget := c.scope.scriptBudget()
+	var restarts slotRestarts
 	for {
 		if w.l == nil && !t.pin(w.s.ks, w.x, budget, c.scope.busySignal(spec)) {
 			w.reject(c, spec, c.scope.busyReply())
 			return finished
 		}
 		w.scripts.unit.budget = budget
+		w.scripts.unit.restarts = restarts
 		w.scripts.unit.budget.begin(w)
 		v := w.runUnit(c, spec, args)
 		w.x.Unpin()
 		w.scripts.unit.budget.end()
 		restart := w.scripts.unit.restart
+		restarts = w.scripts.unit.restarts
 		w.scripts.unit = scriptUnit{}
 		if v == tooLong {
 			w.offload(c, args)
@@ -204,6 +210,9 @@ func (w *worker) planUnit(c *conn, spec *core.Spec, args [][]byte) (program *scr
 		long = long || budget.startsInPool(w.last, w.s.ks.GateWanted(), c.scope.space())
 	} else if crosses {
 		w.slots = append(w.slots, crossSlotLock)
+	}
+	if u.restarts.count > 0 {
+		w.slots = append(w.slots, u.restarts.slot)
 	}
 	slices.Sort(w.slots)
 	w.slots = slices.Compact(w.slots)
