@@ -192,6 +192,19 @@ func TestKeysAndDBSizeWaitForScript(t *testing.T) {
 	})
 }
 
+// The script's slot has the mark of an earlier write.
+func TestDBSizeDoesNotWaitForScriptThatHasNotWritten(t *testing.T) {
+	t.Parallel()
+	n := startCluster(t, 1, false)[0]
+	long, c := n.dial(), n.dial()
+	c.talk("CONFIG SET busy-reply-threshold 0;SET k 1", "OK", "OK")
+	long.send("EVAL", luaAwaitGo+"return redis.call('DEL', KEYS[1])", "1", "k")
+	n.awaitLongScripts(1)
+	require.Equal(t, ":1", c.do("DBSIZE"))
+	n.dial().do("SUBSCRIBE", "go")
+	require.Equal(t, ":1:0", long.read()+c.do("DBSIZE"))
+}
+
 func TestScriptEffectsAreOneUnit(t *testing.T) {
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {

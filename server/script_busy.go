@@ -14,6 +14,7 @@ import (
 	"clusternode/internal/script/locks"
 	"clusternode/internal/script/store"
 	"clusternode/resp"
+	"clusternode/slots"
 )
 
 var errScriptKilled = errtext.Wording("ERR Script killed by user with SCRIPT KILL...")
@@ -138,8 +139,8 @@ func (w *worker) becomeLong() {
 	if !r.running() || r.long != nil {
 		return
 	}
-	if u := &w.scripts.unit; u.budget.confined() && r.hasSlot && w.scripts.locks.Has(r.slot) {
-		s.ks.SettleOthers(r.slot, u.scope.space())
+	if r.hasSlot && w.scripts.locks.Has(r.slot) {
+		w.settle(r.slot)
 	}
 	l := &longScript{program: r.program, args: r.args, began: r.began, fromPrimary: w.scripts.unit.scope.replays, tenant: w.scripts.unit.budget.tenant}
 	if r.long = l; r.wrote {
@@ -150,6 +151,17 @@ func (w *worker) becomeLong() {
 	t.long = append(t.long, l)
 	if ms := t.threshold.Load(); ms > 0 {
 		l.timer = time.AfterFunc(time.Duration(min(ms, maxPause))*time.Millisecond-time.Duration(w.last-r.began), func() { s.markBusy(l) })
+	}
+}
+
+// settle spares DBSIZE the wait for one of the unit's slots, in the databases that the unit has not changed. A later write
+// marks the slot again.
+func (w *worker) settle(slot slots.Slot) {
+	const nobody slots.Tenant = -1
+	if u := &w.scripts.unit; u.untouched() {
+		w.s.ks.SettleOthers(slot, nobody)
+	} else if u.budget.confined() {
+		w.s.ks.SettleOthers(slot, u.scope.space())
 	}
 }
 
