@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"sync"
+
 	"clusternode/internal/admin/datasync"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/command/errtext"
@@ -24,7 +26,12 @@ type allowWritesResult struct {
 }
 
 func runAllowWrites(s *session) (any, error) {
-	changed, err := datasync.AllowWrites(&s.Access, s.target())
+	var mu sync.Mutex
+	changed, err := datasync.AllowWrites(&s.Access, s.target(), s.settings, func(text string) {
+		mu.Lock()
+		defer mu.Unlock()
+		s.out.warnAlways(text)
+	})
 	switch {
 	case len(changed) > 0:
 		s.out.okf("Writes are allowed again on %s.", errtext.Count(len(changed), "node"))

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -112,4 +114,78 @@ func TestCheckExplainsTheRefusal(t *testing.T) {
 		require.Contains(t, advice, "allow-writes")
 		require.NotRegexp(t, "CONFIG SET min-replicas|would lose", advice)
 	}
+}
+
+// filedSource is a standalone source with a configuration file.
+type filedSource struct {
+	t            *testing.T
+	node         *testserver.Server
+	file, target string
+	env          []string
+}
+
+func startFiledSource(t *testing.T, bin testserver.Binary) *filedSource {
+	s := &filedSource{t: t, file: filepath.Join(t.TempDir(), "node.conf"), target: startSyncSide(t, 0, 0).addr()}
+	s.env = []string{"XDG_STATE_HOME=" + t.TempDir()}
+	require.NoError(t, os.WriteFile(s.file, []byte("repl-diskless-sync-delay 0\n"), 0o600))
+	s.node = testserver.Start(t, bin, testserver.Options{Verb: s.file})
+	return s
+}
+
+func (s *filedSource) tool(env []string, args ...string) string {
+	got := runWith(s.t, "", env, args...)
+	require.Zero(s.t, got.status, got)
+	return strings.Join(strings.Fields(got.out+got.err), " ")
+}
+
+func (s *filedSource) cutOver() {
+	s.tool(s.env, "sync", s.target, "--from", s.node.Addr, "--cutover", "--yes")
+	requireRefusal(s.t, s.node)
+}
+
+func (s *filedSource) allowWrites(env []string) string {
+	return s.tool(env, "allow-writes", s.node.Addr)
+}
+
+func (s *filedSource) restart() {
+	s.node.Crash()
+	require.NoError(s.t, s.node.Restart())
+}
+
+func (s *filedSource) text() string {
+	text, err := os.ReadFile(s.file)
+	require.NoError(s.t, err)
+	return string(text)
+}
+
+// requireExactRewrites checks that the file is rewritten if, and only if, it has the refusal.
+func (s *filedSource) requireExactRewrites() {
+	t := s.t
+	doAll(t, s.node, "CONFIG REWRITE")
+	edited := s.text() + "maxclients 777\n"
+	require.NoError(t, os.WriteFile(s.file, []byte(edited), 0o600))
+	s.cutOver()
+	require.NotContains(t, s.allowWrites(s.env), "Check the configuration file")
+	require.Equal(t, edited, s.text())
+
+	s.cutOver()
+	doAll(t, s.node, "CONFIG REWRITE")
+	s.allowWrites(s.env)
+	require.NotContains(t, s.text(), "min-replicas-to-write 1000000")
+
+	s.cutOver()
+	doAll(t, s.node, "CONFIG REWRITE")
+	s.restart()
+	requireRefusal(t, s.node)
+	doAll(t, s.node, "CONFIG SET hz 11") // The statistics no longer show where the refusal came from.
+	s.tool(s.env, "sync", s.node.Addr, "--from", s.target, "--cutover", "--yes")
+	s.restart()
+	doAll(t, s.node, "DEL a")
+	s.tool(s.env, "allow-writes", s.target)
+}
+
+func TestRefusalLeavesTheFile(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	startFiledSource(t, ourBinary(t)).requireExactRewrites()
 }

@@ -104,7 +104,7 @@ func (y *Syncer) Prepare(confirm func(keys, existing int) error) (keys, existing
 		err = run(y.learnTarget, y.checkTargetCommands, y.checkIndexes, y.checkCutover, y.checkWhole, y.checkWatch, y.checkWait)
 	}
 	if err != nil {
-		if _, failure := y.target.change(context.WithoutCancel(y.ctx), opened, refuseWrites); failure != nil {
+		if _, failure := y.target.change(context.WithoutCancel(y.ctx), opened, y.refusals().refuseWrites); failure != nil {
 			err = fmt.Errorf("%w\nHowever, the target now accepts writes: %w", err, failure)
 		}
 		return 0, 0, err

@@ -4,9 +4,9 @@
 // A [Syncer] checks both sides (check.go, method.go, preflight.go) and runs a Shard for each shard of the source. Its
 // main loop (sync.go) polls both sides (side.go) to notice failovers and resharding. host.go connects the shards,
 // settings.go changes and restores directives, and cutover.go ends the synchronization while writes are stopped
-// (pause.go, writes.go). The source then refuses writes (refusal.go), or after_cutover.go and tail.go look for late
-// ones. interrupt.go ends it without a cutover. target_writes.go notices clients that write to the target too early.
-// functions.go and indexes.go copy function libraries and search indexes.
+// (pause.go, writes.go). The source then refuses writes (refusal.go, refusal_file.go), or after_cutover.go and tail.go
+// look for late ones. interrupt.go ends it without a cutover. target_writes.go notices clients that write to the target
+// too early. functions.go and indexes.go copy function libraries and search indexes.
 //
 // # Copying keys
 //

@@ -10,6 +10,7 @@ import (
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/observe/health"
 )
 
 // After a cutover, a write to the source would be acknowledged and lost. So sync raises min-replicas-to-write beyond any
@@ -17,8 +18,8 @@ import (
 // The new value is the old one plus refusalBase, so any later run can recognize and undo it.
 
 const (
-	refusalDirective = "min-replicas-to-write"
-	refusalBase      = 1_000_000
+	refusalDirective = health.RefusalSetting
+	refusalBase      = health.RefusalBase
 )
 
 // minReplicas returns -1 if the node withholds the value.
@@ -30,8 +31,10 @@ func minReplicas(c *client.Conn) (int, error) {
 	return -1, err
 }
 
+func (y *Syncer) refusals() refusals { return refusals{y.o.Settings, y.report.Notice} }
+
 // refuseWrites reports whether it has changed the node, or may have.
-func refuseWrites(c *client.Conn) (changed bool, err error) {
+func (r refusals) refuseWrites(c *client.Conn) (changed bool, err error) {
 	n, err := minReplicas(c)
 	if err != nil || n >= refusalBase {
 		return false, err
@@ -45,24 +48,23 @@ func refuseWrites(c *client.Conn) (changed bool, err error) {
 	case lag == "0":
 		return false, fmt.Errorf("%s has min-replicas-max-lag 0, which turns off %s", c.Addr, refusalDirective)
 	}
+	r.remember(c)
 	_, err = c.Do("CONFIG", "SET", refusalDirective, strconv.Itoa(n+refusalBase))
 	return client.ErrorReply(err) == "", err
 }
 
 // allowWrites undoes refuseWrites, and reports whether there was anything to undo.
-func allowWrites(c *client.Conn) (changed bool, err error) {
+func (r refusals) allowWrites(c *client.Conn) (changed bool, err error) {
 	n, err := minReplicas(c)
 	if n < refusalBase {
 		return false, err
 	}
+	value := strconv.Itoa(n)
+	file := r.inFile(c, value)
 	if _, err = c.Do("CONFIG", "SET", refusalDirective, strconv.Itoa(n-refusalBase)); err != nil {
 		return false, err
 	}
-	if rewrites(c) > 0 { // Sentinel rewrites the file in a failover, and a restart would then refuse writes again.
-		if _, err := c.Do("CONFIG", "REWRITE"); err != nil {
-			return true, fmt.Errorf("writes are allowed, but the configuration file may still have %s %d: %w", refusalDirective, n, err)
-		}
-	}
+	r.cleanFile(c, file, value)
 	return true, nil
 }
 
@@ -92,8 +94,8 @@ func (d *side) nodes(ctx context.Context) ([]string, error) {
 }
 
 // AllowWrites lifts the refusal of a cutover on all nodes of a cluster, or on a standalone primary and its replicas. It
-// returns the addresses of the nodes that refused writes.
-func AllowWrites(a *topology.Access, addr string) ([]string, error) {
+// returns the addresses of the nodes that refused writes. warn is called concurrently.
+func AllowWrites(a *topology.Access, addr string, log *topology.SettingLog, warn func(string)) ([]string, error) {
 	v, standalone, err := a.LookSide(addr, a.Who)
 	if err != nil {
 		return nil, err
@@ -111,7 +113,7 @@ func AllowWrites(a *topology.Access, addr string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	changed, err := d.change(a.Ctx, addrs, allowWrites)
+	changed, err := d.change(a.Ctx, addrs, refusals{log, warn}.allowWrites)
 	for _, n := range v.Nodes {
 		if n.Conn == nil {
 			err = errors.Join(err, fmt.Errorf("%s does not answer, so it may still refuse writes after a failover", n.Addr))
@@ -164,12 +166,12 @@ func (y *Syncer) closeSource(ctx context.Context, p *sourcePause) bool {
 		return false
 	}
 	var err error
-	if p.refusing, err = y.source.change(ctx, primaryAddrs(p.primaries), refuseWrites); err != nil {
+	if p.refusing, err = y.source.change(ctx, primaryAddrs(p.primaries), y.refusals().refuseWrites); err != nil {
 		y.reopenSource(ctx, p)
 		y.report.Step(fmt.Sprintf("The source cannot be made to refuse writes: %v", firstOf(err)))
 		return false
 	}
-	replicas, err := y.source.change(ctx, y.source.replicas(ctx), refuseWrites)
+	replicas, err := y.source.change(ctx, y.source.replicas(ctx), y.refusals().refuseWrites)
 	p.refusing = append(p.refusing, replicas...)
 	if err != nil {
 		y.report.Notice(fmt.Sprintf("A replica of the source would accept writes after a failover: %v", err))
@@ -188,7 +190,7 @@ func firstOf(err error) error {
 // reopenSource undoes closeSource.
 func (y *Syncer) reopenSource(ctx context.Context, p *sourcePause) {
 	err := y.retry(func() error {
-		_, err := y.source.change(ctx, p.refusing, allowWrites)
+		_, err := y.source.change(ctx, p.refusing, y.refusals().allowWrites)
 		return err
 	})
 	if err != nil {
@@ -211,5 +213,5 @@ func (y *Syncer) openTarget(targets []syncNode, confirm func() error) ([]string,
 	if err != nil {
 		return nil, err
 	}
-	return y.target.change(y.ctx, addrs, allowWrites)
+	return y.target.change(y.ctx, addrs, y.refusals().allowWrites)
 }

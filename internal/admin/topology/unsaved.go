@@ -77,7 +77,7 @@ func (v *View) unsavedOn(n *Node) (u unsaved) {
 	}
 	if info, tells := n.unsavedInfo(); tells {
 		u.users = list("changes of ACL users", strings.Fields(client.InfoField(info, "unsaved_users")))
-		settings := strings.Fields(client.InfoField(info, "unsaved_settings"))
+		settings, _ := UnsavedSettings(info)
 		u.settings = list("changes of settings", slices.DeleteFunc(settings, n.isRefusal))
 	} else if n.changedUsers() && !n.mayHaveSavedUsers() {
 		users, _ := n.users() // The statistics are reason enough.
@@ -106,7 +106,13 @@ func (n *Node) isRefusal(name string) bool {
 
 func (n *Node) unsavedInfo() (info string, tells bool) {
 	info = n.infoSection("unsaved")
-	return info, strings.Contains(info, "# Unsaved")
+	_, tells = UnsavedSettings(info)
+	return info, tells
+}
+
+// UnsavedSettings returns the directives in a reply to INFO unsaved, and whether the server has that section.
+func UnsavedSettings(info string) (names []string, tells bool) {
+	return strings.Fields(client.InfoField(info, "unsaved_settings")), strings.Contains(info, "# Unsaved")
 }
 
 // SavesNothing reports whether the node is known to have neither an AOF nor save points.
