@@ -37,4 +37,11 @@ func TestRestartKeepsUnsavedChangesOfRedis(t *testing.T) {
 	result, status = restartWith(t, g, restart, "--force")
 	require.Zero(t, status, result.Error)
 	require.Equal(t, 2, restarts)
+
+	doAll(t, n, "CONFIG SET maxmemory-policy allkeys-lru; CONFIG SET maxmemory-policy noeviction") // as sync does
+	result, status = restartWith(t, g, func(n *testserver.Server) {
+		assert.NoError(t, n.Stop(time.Minute))
+		assert.NoError(t, n.RestartAs(bin, "--maxmemory", "1gb"))
+	}, "--force")
+	require.Zero(t, status, "an edit is applied: %s", result.Error)
 }

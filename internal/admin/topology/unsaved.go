@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"clusternode/config"
 	"clusternode/internal/admin/client"
 	"clusternode/internal/encoding/safetext"
 	"clusternode/internal/observe/health"
@@ -158,6 +159,11 @@ func (n *Node) ReadVolatile() (before Volatile) {
 	}
 	if n.hasRun("config|set") && !n.hasRun("config|rewrite") {
 		before.settings = n.settings([]string{"*"})
+		// Any CONFIG SET counts, even one of sync. A default that is gone after the restart shows an edit of the file.
+		maps.DeleteFunc(before.settings, func(name, value string) bool {
+			d := config.Lookup(name)
+			return d != nil && value == d.Default()
+		})
 	}
 	return before
 }
