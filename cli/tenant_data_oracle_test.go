@@ -133,6 +133,7 @@ func TestTenantsInBackups(t *testing.T) {
 	t.Parallel()
 	a, b, dir := startTenantSite(t), startTenantSite(t), t.TempDir()
 	a.fill()
+	a.change("SET jobs managed-by helm", "LOCK jobs")
 	a.tool("call $0 CLUSTER CONFIG SET hz 23")
 	index := decoded[backup.Index](t, a.tool("backup $0 --json --to "+dir))
 	require.Equal(t, 3, index.Version)

@@ -21,7 +21,7 @@ type Settings struct {
 	// ScriptTimeLimitSet tells a limit that was set to the default's value from the default.
 	ScriptTimeLimitSet bool `json:"script_time_limit_set,omitempty"`
 	// ManagedBy names the tool that keeps the tenant in its list, such as the Helm chart. It is not one of SettingNames,
-	// because it describes the cluster, and so does not go with the tenant to another one.
+	// because 0.6.0 lacks it.
 	ManagedBy string `json:"managed_by,omitempty"`
 }
 

@@ -242,7 +242,7 @@ func (r *tenantRestore) begin() error {
 }
 
 func (r *tenantRestore) create(d tenant.Definition) (topology.TenantRef, error) {
-	created, err := r.target.view.SharingNode().RecreateTenant(d)
+	created, err := r.target.view.RecreateTenant(d)
 	return refOf(created), err
 }
 

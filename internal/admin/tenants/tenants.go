@@ -64,20 +64,15 @@ func In(v *topology.View, addr string) *Cluster {
 func (c *Cluster) do(args ...string) error {
 	_, err := c.node.Conn.Do(append([]string{"CLUSTER", "TENANT"}, args...)...)
 	for _, other := range c.proxies { // During an upgrade, any node with the new release can change the shared state.
-		if !needsNewerRelease(err) {
+		if !topology.NeedsNewerRelease(err) {
 			return err
 		}
 		_, err = other.Conn.Do(append([]string{"CLUSTER", "TENANT"}, args...)...)
 	}
-	if needsNewerRelease(err) {
+	if topology.NeedsNewerRelease(err) {
 		return fmt.Errorf("no node runs a release that can do this, so upgrade them first: %w", err)
 	}
 	return err
-}
-
-func needsNewerRelease(err error) bool {
-	reply := strings.ToLower(client.ErrorReply(err))
-	return strings.HasPrefix(reply, "err unknown subcommand") || strings.Contains(reply, "a tenant has no setting")
 }
 
 // Find returns nil if there is no such tenant.

@@ -3,6 +3,7 @@ package topology
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
 	"clusternode/internal/admin/client"
 	"clusternode/internal/tenant"
@@ -44,9 +45,40 @@ func ParseTenant(v resp.Value) (tenant.Definition, error) {
 	return tenant.Decode(d.Encode())
 }
 
-// RecreateTenant adds a tenant with the name, ID, passwords, settings and mode of d, and with its slot if that is free.
-// The result has the new number.
-func (n *Node) RecreateTenant(d tenant.Definition) (tenant.Definition, error) {
+// NeedsNewerRelease reports whether a node lacks a subcommand of CLUSTER TENANT, or a setting of tenants.
+func NeedsNewerRelease(err error) bool {
+	reply := strings.ToLower(client.ErrorReply(err))
+	return strings.HasPrefix(reply, "err unknown subcommand") || strings.Contains(reply, "a tenant has no setting")
+}
+
+// RecreateTenant adds a tenant with the name, ID, passwords or lock, settings and mode of d, and with its slot if that is
+// free. The result has the new number.
+func (v *View) RecreateTenant(d tenant.Definition) (tenant.Definition, error) {
+	locked := len(d.Passwords) == 0
+	if locked { // ADD needs a password. Nobody knows this one, and it lets a repeated ADD be recognized.
+		d.Passwords = []string{tenant.HashPassword(tenant.GeneratePassword(d.Name))}
+	}
+	created, err := v.SharingNode().addTenant(d)
+	if err == nil && d.ManagedBy != "" {
+		err = v.changeTenantIfAble("SET", d.Name, tenant.ManagedBy, d.ManagedBy)
+	}
+	if err == nil && locked {
+		err = v.changeTenantIfAble("LOCK", d.Name)
+	}
+	return created, err
+}
+
+// changeTenantIfAble runs a subcommand that 0.6.0 lacks. It does nothing if all nodes run that release.
+func (v *View) changeTenantIfAble(args ...string) error {
+	for _, n := range append([]*Node{v.SharingNode()}, v.Alive()...) {
+		if _, err := n.Conn.Do(append([]string{"CLUSTER", "TENANT"}, args...)...); !NeedsNewerRelease(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+func (n *Node) addTenant(d tenant.Definition) (tenant.Definition, error) {
 	args := []string{"CLUSTER", "TENANT", "ADD", d.Name, "ID", d.ID}
 	if d.Number.Pinned() {
 		args = append(args, "SLOT", strconv.Itoa(int(d.Number.Slot())))
