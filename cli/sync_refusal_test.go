@@ -53,15 +53,18 @@ func TestSyncWatchesOnlyTheDatabasesThatHaveMoved(t *testing.T) {
 	t.Parallel()
 	source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
 	cutOver := func(writes string) *runningSync {
-		source.on(source.servers[0], "SET a 1")
+		source.on(source.servers[0], "SET a 1; DEL visitors; PFADD visitors x")
 		r := startSync(t, target, source, "--cutover", "--yes", "--replace", "--pause", "10m", "--map-db", "0=1")
 		require.Empty(t, r.await("cutover", "").Allow)
 		source.on(source.servers[0], "CLIENT UNPAUSE; "+writes)
 		r.interrupt()
 		return r
 	}
-	r := cutOver("SELECT 2; SET other 1; DEL other")
+	r := cutOver("PFCOUNT visitors; SELECT 2; SET other 1; DEL other")
 	r.await("stopped", "no write")
+	require.Zero(t, r.wait())
+	r = cutOver("SELECT 2; SET brief 1 PX 1; BLPOP none 0.01; GET brief; SELECT 0; DEL a")
+	r.await("stopped", "cannot tell whether they have expired")
 	require.Zero(t, r.wait())
 	for _, write := range []string{"INCR a", "DEL a", "SELECT 2; SET b 1; MOVE b 0"} {
 		r = cutOver(write)

@@ -174,7 +174,12 @@ func (r *syncReport) watchSource(c *datasync.Cutover) error {
 		r.failed(err)
 		return err
 	}
-	text := "The source has run no write since the cutover. It is no longer watched."
+	text := "Sync has seen no write to the copied data on the source since the cutover."
+	if c.UnexplainedDeletions() {
+		text = "The source has deleted keys or hash fields since the cutover. Sync cannot tell whether they have expired, " +
+			"were evicted, or were deleted by a client. It has seen no other write to the copied data."
+	}
+	text += " The source is no longer watched."
 	if !c.Refuses && time.Now().Before(c.PauseEnds) {
 		text += " Its writes stay paused until " + units.FormatLocalSecond(c.PauseEnds) + "."
 	}

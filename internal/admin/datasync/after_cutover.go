@@ -91,6 +91,12 @@ func (y *Syncer) WatchSource(c *Cutover) error {
 	}
 }
 
+// UnexplainedDeletions reports whether [Syncer.WatchSource] has seen deletions that it could not tell from expiration or
+// eviction.
+func (c *Cutover) UnexplainedDeletions() bool {
+	return slices.ContainsFunc(c.tails, func(t *tail) bool { return t.unjudged })
+}
+
 // writeSince names a write that the source has run since the pause began, or returns "".
 func (y *Syncer) writeSince(ctx context.Context, p *sourcePause) (write string, err error) {
 	sources, unsettled := y.source.primaries(ctx)

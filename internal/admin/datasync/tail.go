@@ -21,6 +21,7 @@ type tail struct {
 	db     int64
 
 	removals string // the primary's counters of expirations and evictions at the cutover; "" if they are unknown
+	unjudged bool   // it has read a deletion that may be a client's
 
 	feed *feed // nil while it is not connected
 	in   *commandReader
@@ -122,6 +123,7 @@ func (t *tail) read(ctx context.Context, source primary) (write string, err erro
 				t.removals = ""
 			}
 			copied = t.removals != ""
+			t.unjudged = t.unjudged || !copied
 		}
 		if copied {
 			return fmt.Sprintf("%s has replicated %s", source.addr, strings.ToUpper(string(shown([]byte(name))))), nil
@@ -149,6 +151,8 @@ func (t *tail) next() (name string, copied bool, err error) {
 	_, copied = layout.target(t.db)
 	switch name {
 	case "ping", "replconf", "publish", "spublish", "script", "function", "multi", "exec", "cluster":
+		copied = false
+	case "pfcount": // It is replicated when it updates the cached cardinality.
 		copied = false
 	case "select":
 		copied = false
