@@ -160,6 +160,7 @@ func (w *worker) limitMessages() error {
 			return err
 		}
 	}
+	w.publisher.Release() // it needs no further lock, so later messages need not wait
 	w.s.hub.SendPostponed(&w.publisher)
 	return nil
 }

@@ -40,7 +40,7 @@ func (h *Hub[C, O]) Publish(p *Publisher[C, O], x *core.Ctx, tenant slots.Tenant
 		m.bus = bus
 	}
 	if p.holds {
-		return h.hold(p, m, channel, text), m.bus != nil && m.bus.Wanted(m.sharded)
+		return h.hold(p, m, channel, text, bus == nil), m.bus != nil && m.bus.Wanted(m.sharded)
 	}
 	except, progress := h.begin(m, channel, text)
 	receivers = h.publish(p, tenant, m.sharded, channel, text, except)
@@ -76,15 +76,23 @@ func (p *Publisher[C, O]) sendToBus(m publication, channel, text []byte) (sent b
 }
 
 // hold gives a message only to the worker's own clients, and leaves the rest to publishHeld. The other recipients are
-// found then, so that a subscription that moves to this node meanwhile misses nothing.
-func (h *Hub[C, O]) hold(p *Publisher[C, O], m publication, channel, text []byte) (receivers int) {
+// found then, so that a subscription that moves to this node meanwhile misses nothing. None moves to a standalone node.
+func (h *Hub[C, O]) hold(p *Publisher[C, O], m publication, channel, text []byte, standalone bool) (receivers int) {
 	var few [8]*pubsub.Crowd[*Subscriber[C, O], *Queue[C, O]]
 	crowds, receivers := h.crowds(m.tenant, m.sharded, channel, few[:0])
+	others := receivers
 	for _, to := range crowds {
-		h.pushToSelves(p, to, channel, text)
+		for _, self := range h.pushToSelves(p, to, channel, text) {
+			if self != nil {
+				others--
+			}
+		}
 	}
 	if m.sharded && receivers > 0 {
 		h.chargeSlot(channel, text, receivers)
+	}
+	if standalone && others == 0 {
+		return receivers
 	}
 	size := len(channel) + len(text)
 	p.postponed = append(p.postponed, postponedMessage[C, O]{publication: m, channelLen: len(channel), size: size})
