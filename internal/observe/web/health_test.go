@@ -73,6 +73,8 @@ func (p *patient) awaitCheck(ok func(checked) bool) (c checked) {
 		status, out := runCLI(p.T, "check", "--json", p.entry.Addr)
 		c = checked{status: status}
 		require.NoError(p, json.Unmarshal([]byte(out), &c))
+		// The nodes have no file in which the tests could save what they set.
+		c.Warnings = slices.DeleteFunc(c.Warnings, func(f finding) bool { return f.Kind == string(health.Unsaved) })
 		require.True(attempt, ok(c), "%+v", c)
 	})
 	return c
