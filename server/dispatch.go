@@ -318,7 +318,7 @@ func (w *worker) route(c *conn, spec *core.Spec) (v verdict, stopped bool) {
 	return finished, false
 }
 
-// parkUnlessDraining is parkUntilUnpaused, except that a proxy must repeat its command once the connections are closing.
+// parkUnlessDraining is parkUntilUnpaused, except that a proxy must repeat its command once connections are closing.
 func (w *worker) parkUnlessDraining(c *conn, spec *core.Spec, reason parkReason) verdict {
 	if c.scope.forwarded && w.s.life.leaving.drain.finalSince.Load() != nil {
 		w.refuse(c, spec, errStopping, asRedirection)

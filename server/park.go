@@ -123,6 +123,7 @@ func (w *worker) parkUntilUnpaused(c *conn, reason parkReason) verdict {
 func (w *worker) awaitUnpaused() {
 	if w.scripts.held {
 		w.s.pauseFor(parkScriptHold).Await()
+		return // the shutdown's pause may never end, and route may refuse the script instead
 	}
 	w.s.pauseFor(parkPause).Await()
 	w.s.pauseFor(parkSlotHold).Await()

@@ -154,8 +154,8 @@ func (w *worker) becomeLong() {
 	}
 }
 
-// settle spares DBSIZE the wait for one of the unit's slots, in the databases that the unit has not changed. A later write
-// marks the slot again.
+// settle spares DBSIZE the wait for one of the unit's slots, in the databases that the unit has not changed. A later
+// write marks the slot again.
 func (w *worker) settle(slot slots.Slot) {
 	const nobody slots.Tenant = -1
 	if u := &w.scripts.unit; u.untouched() {

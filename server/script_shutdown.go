@@ -53,9 +53,9 @@ func (w *worker) unitIsHeld() bool {
 // releaseScripts ends the hold of awaitScripts.
 func (run *shutdownRun) releaseScripts() { run.s.scripting.tenantHold.Release(pausing.ForShutdown) }
 
-// awaitScripts holds back the tenants' new scripts, and lets those end that are running now, as well as other long ones.
-// The pause of a failover or of the shutdown would stop all writes for that time, and a failover might time out. It
-// reports false if the shutdown was aborted.
+// awaitScripts holds back the tenants' new scripts, and waits for their running ones and for other long scripts. The
+// pause of a failover or of the shutdown would stop all writes for that time, and a failover might time out. It reports
+// false if the shutdown was aborted.
 func (run *shutdownRun) awaitScripts() bool {
 	s, t := run.s, &run.s.scripting
 	t.tenantHold.Hold(pausing.ForShutdown)

@@ -72,7 +72,8 @@ func TestWaitingScriptDoesNotSeeAbandonedWrites(t *testing.T) {
 	poll.Until(t, n.s.snaps.Idle)
 	c.send("EVAL", "redis.call('DEL', KEYS[1]) "+endlessScript, "1", "a")
 	n.awaitScriptWrite()
-	n.dial().send("EVAL", "redis.call('SET', KEYS[1], 1) return redis.call('SET', 'a', 'was missing', 'NX', 'EX', 1000)", "1", "b")
+	const waiting = "redis.call('SET', KEYS[1], 1) return redis.call('SET', 'a', 'was missing', 'NX', 'EX', 1000)"
+	n.dial().send("EVAL", waiting, "1", "b")
 	n.awaitLongScripts(2)
 	before := n.s.repl.Stream.Offset()
 	n.s.Close()

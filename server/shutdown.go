@@ -209,6 +209,8 @@ func (run *shutdownRun) prepare() (err error) {
 		} else if !s.scripting.abandoned.Load() {
 			run.redirectClients(limit, redirectEnd)
 			leaving.waitsFor(limit)
+			leaving.drain.beginFinal()
+			run.releaseScripts()
 			leaving.drain.closeConnections(limit, false)
 		}
 	}()
@@ -331,8 +333,8 @@ func (run *shutdownRun) leaveSlots() error {
 	if f.Failover && !s.bus.FailOver(run.abort) || !f.Failover && !f.Now && !s.bus.HandOver(run.abort) {
 		return errShutdownAborted
 	}
-	// After a failover, the held scripts are redirected to the new primary. Without one, they would delay the draining of
-	// the proxy, so they run here, unless the shutdown has had to wait for a long script already.
+	// After a failover, the held scripts are redirected to the new primary. Without one, they would delay the
+	// draining of the proxy, so they run here, unless the shutdown has had to wait for a long script already.
 	if !s.bus.OwnsSlots() || !run.metLongScript {
 		run.releaseScripts()
 	}

@@ -183,26 +183,36 @@ func checkAbortedShutdownReleasesScripts(tc *tenantCluster) {
 	long.talk("", "Script killed")
 }
 
-// A script that arrives while a shutdown waits for another one must not delay the failover.
+// A script that arrives while a shutdown waits for another one does not run on that node. Its proxy, which the test
+// plays, is sent to the new primary, or told to repeat the script if there is none.
 func TestShutdownSendsNewTenantScriptsToSuccessor(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	tc := startTenantCluster(t, 1, "--busy-reply-threshold", "0", "--repl-diskless-sync-delay", "0")
-	tc.add("first", "SLOT", "7", "script-time-limit", noTimeLimit)
-	tc.add("second", "SLOT", "8")
-	tc.replicate(0)
-	n, admin, first, second := tc.nodes[0], tc.admin(0), tc.login(1, "first"), tc.login(1, "second")
-	first.send("EVAL", "redis.call('set', 'k', 'half') "+endlessScript, "0")
-	n.awaitWritingScript()
-	tc.admin(0).send("SHUTDOWN", "FAILOVER")
-	n.awaitHeldScripts(0)
-	second.send("EVAL", "return redis.call('incr', 'n')", "0")
-	n.awaitHeldScripts(1)
-	tc.login(1, "second").talk("SET n 10", "OK")
-	admin.talk("SCRIPT KILL", "OK")
-	require.Equal(t, ":11", second.read())
-	n.awaitExit()
-	require.Contains(t, tc.do(2, "INFO", "commandstats"), "cmdstat_eval:calls=1,")
+	for flag, want := range map[string]string{"FAILOVER": "MOVED", "NOW": errStopping} {
+		t.Run(flag, func(t *testing.T) {
+			t.Parallel()
+			tc := startTenantCluster(t, 1, "--busy-reply-threshold", "0", "--repl-diskless-sync-delay", "0")
+			tc.add("first", "SLOT", "7", "script-time-limit", noTimeLimit)
+			tc.add("second", "SLOT", "8")
+			tc.replicate(0)
+			n, admin, first, writer := tc.nodes[0], tc.admin(0), tc.login(1, "first"), tc.login(1, "second")
+			held := n.dialOwn().proxied()
+			held.talk("AUTH second-password", "OK")
+			writer.talk("SET n 0", "OK") // an empty replica cannot take over
+			poll.Until(t, func() bool { return !strings.Contains(admin.do("CLUSTER", "SHARDS"), "loading") })
+			first.send("EVAL", "redis.call('set', 'k', 'half') "+endlessScript, "0")
+			n.awaitWritingScript()
+			tc.admin(0).send("SHUTDOWN", flag)
+			n.awaitHeldScripts(0)
+			held.send("EVAL", "return redis.call('incr', 'n')"+strings.Repeat(" ", inlineCompileLimit), "0")
+			n.awaitHeldScripts(1)
+			writer.talk("SET n 10", "OK")
+			admin.talk("SCRIPT KILL", "OK")
+			held.talk("", want)
+			held.nc.Close()
+			n.awaitExit()
+		})
+	}
 }
 
 // The shutdown ends scripts after a second, unless they have written.
