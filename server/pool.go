@@ -271,6 +271,7 @@ func (w *worker) finishHandOff(c *conn, args [][]byte, v verdict) {
 func (p *pool) complete(w *worker, c *conn, args [][]byte, v verdict, limit chan struct{}) message {
 	for ; v == setAside; v = w.execute(c, args) { // clients are paused
 		w.w.Buf = nil
+		w.lease.needed = false // the command has not run, so a redirection after a failover may reach its client
 		w.x.Leave()
 		if limit != nil {
 			<-limit

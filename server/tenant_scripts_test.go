@@ -199,7 +199,10 @@ func TestShutdownSendsNewTenantScriptsToSuccessor(t *testing.T) {
 			held := n.dialOwn().proxied()
 			held.talk("AUTH second-password", "OK")
 			writer.talk("SET n 0", "OK") // an empty replica cannot take over
-			poll.Until(t, func() bool { return !strings.Contains(admin.do("CLUSTER", "SHARDS"), "loading") })
+			poll.Until(t, func() bool {
+				shards := admin.do("CLUSTER", "SHARDS")
+				return strings.Contains(shards, `"replica"`) && !strings.Contains(shards, "loading")
+			})
 			first.send("EVAL", "redis.call('set', 'k', 'half') "+endlessScript, "0")
 			n.awaitWritingScript()
 			tc.admin(0).send("SHUTDOWN", flag)
