@@ -45,7 +45,7 @@ func TestLocalTLS(t *testing.T) {
 
 func TestLocalPasswordProtectsTheBus(t *testing.T) {
 	t.Parallel()
-	for want, args := range map[string][]string{"secret": nil, "none": {"--cluster-secret", ""}} {
+	for want, args := range map[string][]string{"secret": nil, "password": {"--cluster-secret", ""}} {
 		p, port := local(t, 1, append(args, "--requirepass", "two words")...)
 		c := dial(t, port)
 		require.Equal(t, "+OK", c.do("AUTH", "two words"))

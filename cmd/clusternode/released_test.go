@@ -114,7 +114,9 @@ func TestReleasedClusterCommandLines(t *testing.T) {
 		{"call $0 PING --cluster-json --cluster-only-masters", "address reply"},
 		{"fix $0 --json --cluster-yes", "repairs problems"},
 		{"set-timeout $0 15000 --json", "ok"},
+		{"call --one-node --json $0 SET {b} restored", "address reply"}, // a restore without keys fails
 		{"backup --json $0 --to $dir", "time keys nodes files.file files.slots files.primary files.source files.replication_id files.offset files.keys files.bytes files.sha256"},
+		{"call --one-node --json $0 DEL {b}", "address reply"},
 		{"-y restore $0 --from $dir --json", "keys_restored keys_expired keys_in_other_databases"},
 		{"rebalance $0 --cluster-weight $0=1 $1=2 --cluster-simulate --json", moves},
 		{"reshard $0 --cluster-from $0 --cluster-to $1 --cluster-slots 1 --cluster-yes --json", moves},
