@@ -377,7 +377,7 @@ func (m *Machine) restore(s *Saved) {
 	m.epochs.current, m.epochs.lastVote = s.CurrentEpoch, s.LastVote
 	m.own.boot.Counter = min(s.Boot+1, maxCount)
 	m.orderBoot()
-	m.legacy = s.isLegacy()
+	m.legacy = s.IsLegacy()
 	m.cluster, m.dataset.foreign, m.dataset.stale = s.Cluster, s.Foreign, s.Stale
 	m.ballots.honorUntil = max(m.ballots.honorUntil, m.now+outlast(s.Lease))
 	m.dataset.histories, m.files, m.pinned = s.Past, s.files, s.pinning

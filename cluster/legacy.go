@@ -4,11 +4,12 @@ import "slices"
 
 // A legacy cluster has run release 0.6.0 or older, and keeps those defaults of its release on which applications may
 // rely. Each node decides that for itself, so that it needs no voters. It knows from its nodes.conf, or from any member
-// that does not announce capNewCluster. The mark therefore reaches nodes that join later, and outlasts all the old ones.
+// that does not announce capNewCluster. The mark therefore reaches nodes that join later, and outlasts all the old
+// ones.
 
-// isLegacy reports whether the file is that of a member of a legacy cluster. A file of Redis is not, because no
+// IsLegacy reports whether the file is that of a member of a legacy cluster. A file of Redis is not, because no
 // application has used that cluster with our defaults.
-func (s *Saved) isLegacy() bool {
+func (s *Saved) IsLegacy() bool {
 	inUse := len(s.Nodes) > 1 || slices.ContainsFunc(s.Nodes, func(n SavedNode) bool { return !n.Record.Claims.Empty() })
 	return inUse && s.Boot != 0 && !s.newCluster
 }

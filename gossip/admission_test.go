@@ -5,6 +5,7 @@ import (
 	"crypto/ecdh"
 	"crypto/rand"
 	"crypto/sha256"
+	"fmt"
 	"net"
 	"os"
 	"path/filepath"
@@ -14,8 +15,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/cluster"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
+	"clusternode/internal/vfs"
 )
 
 func hashesOf(passwords ...string) (hashes []PasswordHash) {
@@ -333,4 +336,25 @@ func TestFirstKeyOfAMemberIsAccepted(t *testing.T) {
 	ring.learn("a", credentials{key: nodeKey{1}})
 	require.False(t, ring.knows("a", nodeKey{2}))
 	require.False(t, ring.knows("a", nodeKey{}))
+}
+
+// A node that has never been linked to a dead member must not take it for one of release 0.6.0.
+func TestOnlyAnUpgradeMakesMembersKeyless(t *testing.T) {
+	self, dead := testName(1).id, testName(2).id
+	const node = " 127.0.0.1:1@2 %smaster - 0 0 0 connected\n"
+	text := fmt.Sprintf(self+node+dead+node, "myself,", "") + "vars currentEpoch 0 node-boot 1"
+	admits := func(vars string, keys map[string]nodeKey) bool {
+		saved, err := cluster.ParseConf([]byte(text + vars))
+		require.NoError(t, err)
+		s, ring := &store{files: vfs.OS, path: filepath.Join(t.TempDir(), "nodes.conf")}, newKeyring()
+		if keys != nil {
+			require.NoError(t, os.WriteFile(s.keysPath(), formatKeys(newNodeKey(t).Bytes(), keys), 0o600))
+		}
+		s.loadKeys(saved, ring, logger{discard{}})
+		return ring.knows(dead, nodeKey{1})
+	}
+	require.True(t, admits("", nil))
+	require.True(t, admits("", map[string]nodeKey{dead: {}}))
+	require.False(t, admits("", map[string]nodeKey{}))
+	require.False(t, admits(" node-new 1", nil))
 }

@@ -151,7 +151,8 @@ func (e *exchange) useNodeKeys(own *ecdh.PrivateKey, peerKey nodeKey, peerEpheme
 }
 
 // proveAsDialler is asDialler for two nodes without a secret that both have a node key.
-func (e *exchange) proveAsDialler(conn net.Conn, s *session, id identity, peer [32]byte, hellos []byte) (helloStatus, error) {
+func (e *exchange) proveAsDialler(conn net.Conn, s *session, id identity, peer [32]byte,
+	hellos []byte) (helloStatus, error) {
 	theirs, err := readOffer(conn)
 	if err != nil {
 		return 0, err

@@ -54,12 +54,12 @@ func (r *keyring) learn(id string, proved credentials) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.invited, id)
-	before := r.members[id]
+	before, known := r.members[id]
 	if proved.secret { // such a handshake says nothing about keys
 		return
 	}
 	r.members[id] = proved.key
-	if before != proved.key {
+	if !known || before != proved.key {
 		chans.Notify(r.changed)
 	}
 }
@@ -88,11 +88,9 @@ func (r *keyring) keepOnly(addrs map[string]string) {
 	}
 }
 
-// memberKeys returns the members that have a key.
+// memberKeys returns a copy of members.
 func (r *keyring) memberKeys() map[string]nodeKey {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	keys := maps.Clone(r.members)
-	maps.DeleteFunc(keys, func(_ string, key nodeKey) bool { return key == nodeKey{} })
-	return keys
+	return maps.Clone(r.members)
 }

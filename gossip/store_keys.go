@@ -18,9 +18,9 @@ import (
 	"clusternode/internal/vfs"
 )
 
-// nodes.conf.keys has a line "private HEX" with this node's key, and a line "ID HEX" for each member's. It is a file of
-// its own, so that it survives a rollback. A node with cluster-secret learns no keys, and does not write it.
-// If the file is lost, the node gets a new key, and its members admit it like a new node.
+// nodes.conf.keys has a line "private HEX" with this node's key, and a line "ID HEX" for each entry of keyring.members.
+// It is a file of its own, so that it survives a rollback. A node with cluster-secret learns no keys, and does not
+// write it. If the file is lost, the node gets a new key, and its members admit it like a new node.
 
 const (
 	privateKeyName = "private"
@@ -38,10 +38,13 @@ func (s *store) loadKeys(saved *cluster.Saved, ring *keyring, log logger) *ecdh.
 		keys, err = parseKeys(string(text))
 	}
 	if saved != nil {
+		upgraded := errors.Is(err, fs.ErrNotExist) && saved.IsLegacy() // any member may still run 0.6.0
 		for i := range saved.Nodes {
-			ring.members[saved.Nodes[i].ID] = keys[saved.Nodes[i].ID]
+			id := saved.Nodes[i].ID
+			if key, known := keys[id]; id != saved.Self && (known || upgraded) {
+				ring.members[id] = key
+			}
 		}
-		delete(ring.members, saved.Self)
 	}
 	private := keys[privateKeyName]
 	if err != nil {
