@@ -90,12 +90,16 @@ func runCLI(args []string) (status int, output string) {
 // replicaWarning starts the warnings of check about shards whose replica is missing, or has only just joined.
 var replicaWarning = regexp.MustCompile(`\[WARNING\] (no replica can|(each of )?[\d.:,\s]+is\s+synchronizing)`)
 
+// timeoutWarning starts the warning of check that the nodes have no file with the value of set-timeout.
+var timeoutWarning = regexp.MustCompile(`\[WARNING\] a restart of [\d.:,\s]+would[^(]*\(cluster-node-timeout\)`)
+
 // admin runs a subcommand that must succeed without skipping anything.
 func (c *securedCluster) admin(args ...string) string {
 	c.t.Helper()
 	status, out := c.try("admin", args...)
 	require.Zero(c.t, status, "%q\n%s", args, out)
-	require.NotRegexp(c.t, "NOPERM|WARNING|not compared", replicaWarning.ReplaceAllString(out, ""))
+	rest := timeoutWarning.ReplaceAllString(replicaWarning.ReplaceAllString(out, ""), "")
+	require.NotRegexp(c.t, "NOPERM|WARNING|not compared", rest)
 	return out
 }
 

@@ -39,6 +39,10 @@ func TestReleaseLoadsCurrentFiles(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
 	recordDataFiles(t, current(t), root)
+	// A rollback removes the directives that the release does not know.
+	for _, file := range glob(t, root, "init/*/clusternode.conf") {
+		writeFile(t, file, strings.Replace(readFile(t, file), "\nmetrics-token-file ", "\n# ", 1))
+	}
 	loadDataFiles(t, lastRelease.binary(t), root)
 }
 
