@@ -123,7 +123,8 @@ func (s *Server) handlePublish(x *core.Ctx) {
 		return
 	}
 	receivers, sent := s.hub.Publish(&w.publisher, x, tenant, node)
-	// A client of the proxy would take 0 for a lost message. Outside a transaction or script, placeProxiedPublish finds out.
+	// A client of the proxy would take 0 for a lost message. Outside a transaction or script, placeProxiedPublish finds
+	// out.
 	w.pubsub.onlyRemote = receivers == 0 && sent && scopeOf(x).standalone && x.Spec.Name == "publish"
 	if w.pubsub.onlyRemote {
 		receivers = 1

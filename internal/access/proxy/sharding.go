@@ -13,7 +13,8 @@ const (
 	SplitNever                     // no
 )
 
-// splitsWrites reports whether the operator has chosen a sharded database for this client. A tenant has one only by choice.
+// splitsWrites reports whether the operator has chosen a sharded database for this client. A tenant has one only by
+// choice.
 func (s *session) splitsWrites() bool {
 	switch {
 	case s.tenant() != 0, s.limits.SplitWrites == SplitAlways:

@@ -11,8 +11,8 @@ import (
 	"clusternode/internal/netx"
 )
 
-// DefaultWatch is how long a source that accepts writes is watched after the pause. Writes that have waited for the pause
-// run at its end, so this only adds time for clients that write now and then.
+// DefaultWatch is how long a source that accepts writes is watched after the pause. Writes that have waited for the
+// pause run at its end, so this only adds time for clients that write now and then.
 const DefaultWatch = 10 * time.Second
 
 // watchMethod is how sync notices writes to the copied databases of the source after the cutover.
@@ -91,8 +91,8 @@ func (y *Syncer) WatchSource(c *Cutover) error {
 	}
 }
 
-// UnexplainedDeletions reports whether [Syncer.WatchSource] has seen deletions that it could not tell from expiration or
-// eviction.
+// UnexplainedDeletions reports whether [Syncer.WatchSource] has seen deletions that it could not tell from expiration
+// or eviction.
 func (c *Cutover) UnexplainedDeletions() bool {
 	return slices.ContainsFunc(c.tails, func(t *tail) bool { return t.unjudged })
 }

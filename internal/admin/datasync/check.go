@@ -27,9 +27,9 @@ type syncNode struct {
 	ofTenant  map[slots.Tenant]int64 // otherKeys by tenant
 }
 
-// Prepare checks both sides and sets up the shards. It returns the number of keys to copy, and the number that the target
-// has. It restores the settings that a killed run has left. A target that refuses writes since a cutover cannot be
-// checked fully, so Prepare first calls confirm with those numbers, and lifts the refusal.
+// Prepare checks both sides and sets up the shards. It returns the number of keys to copy, and the number that the
+// target has. It restores the settings that a killed run has left. A target that refuses writes since a cutover cannot
+// be checked fully, so Prepare first calls confirm with those numbers, and lifts the refusal.
 func (y *Syncer) Prepare(confirm func(keys, existing int) error) (keys, existing int, err error) {
 	s := y.s
 	sourceView, standalone, err := s.LookSide(y.o.Source, y.o.SourceWho)

@@ -13,9 +13,9 @@ import (
 	"clusternode/internal/observe/health"
 )
 
-// After a cutover, a write to the source would be acknowledged and lost. So sync raises min-replicas-to-write beyond any
-// number of replicas, and the source replies NOREPLICAS. REPLICAOF would refuse writes too, but could replace the data.
-// The new value is the old one plus refusalBase, so any later run can recognize and undo it.
+// After a cutover, a write to the source would be acknowledged and lost. So sync raises min-replicas-to-write beyond
+// any number of replicas, and the source replies NOREPLICAS. REPLICAOF would refuse writes too, but could replace the
+// data. The new value is the old one plus refusalBase, so any later run can recognize and undo it.
 
 const (
 	refusalDirective = health.RefusalSetting

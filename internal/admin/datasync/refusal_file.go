@@ -8,9 +8,9 @@ import (
 	"clusternode/internal/admin/topology"
 )
 
-// Sync does not save a refusal, but CONFIG REWRITE does, and Sentinel runs that in a failover. A restart would then bring
-// back a refusal that was lifted. Another rewrite prevents that, but undoes the edits that wait for a restart, so it
-// needs evidence that the file has the refusal.
+// Sync does not save a refusal, but CONFIG REWRITE does, and Sentinel runs that in a failover. A restart would then
+// bring back a refusal that was lifted. Another rewrite prevents that, but undoes the edits that wait for a restart, so
+// it needs evidence that the file has the refusal.
 
 // refusals sets and lifts the refusal of writes on single nodes.
 type refusals struct {

@@ -36,8 +36,8 @@ type Options struct {
 	AskAgain  bool          // if the writers have not stopped; otherwise sync fails
 	Confirmed bool          // cut over without Reporter.AskCutover
 	Pause     time.Duration // of writes on the source, at the cutover
-	// WatchSource is how long [Syncer.WatchSource] runs after the pause has ended. If it is nil, only a source that does
-	// not refuse writes is watched, for DefaultWatch.
+	// WatchSource is how long [Syncer.WatchSource] runs after the pause has ended. If it is nil, only a source that
+	// does not refuse writes is watched, for DefaultWatch.
 	WatchSource *time.Duration
 
 	Retries  *client.RetryPolicy // for the checks, and for ending the pause

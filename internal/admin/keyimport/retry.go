@@ -69,8 +69,8 @@ func (im *Import) sendOnce(to *topology.Node, keys []resp.Value) error {
 	return im.transfer(to, keys, im.o.Replace)
 }
 
-// withoutImported returns the keys of the source that are not identical on the target. conflict describes a key of which
-// the target has another value.
+// withoutImported returns the keys of the source that are not identical on the target. conflict describes a key of
+// which the target has another value.
 func (im *Import) withoutImported(to *topology.Node, keys []resp.Value) (left []resp.Value, conflict, err error) {
 	states, err := im.compareKeys(to, keys)
 	for i, state := range states {

@@ -142,7 +142,8 @@ func (c *Cluster) Retire(r Request) error {
 // Lock removes all passwords of a tenant, and keeps its keys.
 func (c *Cluster) Lock(name string) error { return c.do("LOCK", name) }
 
-// LockManaged locks the tenants that have a value of managed-by, except the named ones. It returns those that it has locked.
+// LockManaged locks the tenants that have a value of managed-by, except the named ones. It returns those that it has
+// locked.
 func (c *Cluster) LockManaged(manager string, except []string) (locked []string, err error) {
 	var all []tenant.Definition
 	for _, n := range append([]*topology.Node{c.node}, c.proxies...) { // Release 0.6.0 does not list managed-by.

@@ -51,8 +51,8 @@ func NeedsNewerRelease(err error) bool {
 	return strings.HasPrefix(reply, "err unknown subcommand") || strings.Contains(reply, "a tenant has no setting")
 }
 
-// RecreateTenant adds a tenant with the name, ID, passwords or lock, settings and mode of d, and with its slot if that is
-// free. The result has the new number.
+// RecreateTenant adds a tenant with the name, ID, passwords or lock, settings and mode of d, and with its slot if that
+// is free. The result has the new number.
 func (v *View) RecreateTenant(d tenant.Definition) (tenant.Definition, error) {
 	locked := len(d.Passwords) == 0
 	if locked { // ADD needs a password. Nobody knows this one, and it lets a repeated ADD be recognized.

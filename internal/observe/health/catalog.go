@@ -576,7 +576,8 @@ const VersionSetting = "reported-redis-version"
 
 // The directives that nodes should agree on.
 var (
-	// ClusterSettings decide when a node counts as failed, whether the others then serve, and which features clients use.
+	// ClusterSettings decide when a node counts as failed, whether the others then serve, and which features clients
+	// use.
 	ClusterSettings = []string{"cluster-node-timeout", "cluster-require-full-coverage", VersionSetting}
 	// ShardSettings change what a shard stores or accepts after a failover.
 	ShardSettings = []string{

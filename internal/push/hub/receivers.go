@@ -13,7 +13,8 @@ import (
 )
 
 // A client of the proxy sees one server, so it takes a PUBLISH that replies 0 for a message that nobody has got. If the
-// message had no receiver on its own node, that node therefore asks the others. Its call follows the message on their link.
+// message had no receiver on its own node, that node therefore asks the others. Its call follows the message on their
+// link.
 //
 //	request: 'r' | tenant 8 | channel
 //	reply:   subscribers 8 | nanoseconds since the channel's last delivery 8
@@ -26,7 +27,8 @@ const (
 	receiversReply  = 8 + 8
 	maxAskedChannel = 32 << 10 // a call is limited to 60 KiB
 
-	// receiversWait is how long a PUBLISH waits for a node. Later ones skip that node until it answers, or for overdueFor.
+	// receiversWait is how long a PUBLISH waits for a node. Later ones skip that node until it answers, or for
+	// overdueFor.
 	receiversWait = time.Second
 	overdueFor    = 30 * time.Second
 )

@@ -59,8 +59,8 @@ func (m *Machine) requestVote(from Caller, g *group, candidate string, epoch uin
 	}
 }
 
-// HelloFrom processes a hello message that a client has published to this sentinel. Such a message can name any primary,
-// so it counts only from a sentinel. One that is not recognized sends the same message through the nodes.
+// HelloFrom processes a hello message that a client has published to this sentinel. Such a message can name any
+// primary, so it counts only from a sentinel. One that is not recognized sends the same message through the nodes.
 func (m *Machine) HelloFrom(from Caller, payload string) {
 	h, err := parseHello(payload)
 	if g := m.byName[h.name]; err != nil || g == nil || m.believes(from, g) {
