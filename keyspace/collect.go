@@ -140,7 +140,7 @@ func (h *housekeeper) collect(deadline time.Time) {
 func (d *database) release() {
 	d.released.Store(true) // remains of it go with it
 	for _, sh := range d.allShards() {
-		sh.arena.Release()
+		sh.space.Arena.Release()
 	}
 	if g := d.compressed.Load(); g != nil {
 		g.Drop()

@@ -28,21 +28,28 @@ type partGroup [groupParts]Part
 type shard struct {
 	keys    atomic.Int64
 	expires atomic.Int64
-	trees   atomic.Int64 // keys whose values have trees
 	// changed marks the slots in which a command that has not ended may have created or removed a key; see settle.go.
 	changed [slots.Count / shards / 64]atomic.Uint64
-	arena   *arena.Arena
-	space   *object.Space // of the arena
-	coded   codedCounts
+	*shardValues
 
 	groups [shardGroups]atomic.Pointer[partGroup] // unused if the database is dense
 }
 
+// shardValues has the memory of a shard's values, and counts the special ones. It is allocated separately, because
+// a shard fills its size class of the Go heap, and each tenant has up to 64 shards for each database.
+type shardValues struct {
+	space object.Space
+	trees atomic.Int64 // keys whose values have trees
+	coded codedCounts
+}
+
 // What the parts of a database cost on the Go heap, in bytes. The tables of an arena are estimated.
 const (
-	denseBytes  = int64(unsafe.Sizeof(database{}) + shards*4096)
-	sparseBytes = int64(unsafe.Sizeof(database{}) + unsafe.Sizeof(slotWords{}))
-	shardBytes  = int64(unsafe.Sizeof(shard{}) + unsafe.Sizeof(arena.Arena{}) + unsafe.Sizeof(object.Space{}) + 384)
+	databaseBytes = unsafe.Sizeof(database{}) + unsafe.Sizeof([markKinds]slotMarks{})
+
+	denseBytes  = int64(databaseBytes + shards*4096)
+	sparseBytes = int64(databaseBytes + unsafe.Sizeof(slotWords{}))
+	shardBytes  = int64(unsafe.Sizeof(shard{}) + unsafe.Sizeof(arena.Arena{}) + unsafe.Sizeof(shardValues{}) + 384)
 	groupBytes  = int64(unsafe.Sizeof(partGroup{}))
 )
 
@@ -60,7 +67,7 @@ func FoldingFor(threads int) slots.Pinning {
 
 // newDatabaseLocked creates a database. ks.mu is held.
 func (ks *Keyspace) newDatabaseLocked(index int) *database {
-	d := &database{ks: ks, index: index}
+	d := &database{ks: ks, index: index, marks: new([markKinds]slotMarks)}
 	if index != 0 {
 		d.fixed.Add(sparseBytes)
 		return d
@@ -68,7 +75,7 @@ func (ks *Keyspace) newDatabaseLocked(index int) *database {
 	d.dense = make([]Part, ks.pinning.Slots())
 	d.fixed.Add(denseBytes + int64(len(d.dense))*int64(unsafe.Sizeof(Part{})))
 	for i := range shards {
-		d.addShardLocked(i).arena.PreferOwnPages()
+		d.addShardLocked(i).space.Arena.PreferOwnPages()
 	}
 	for i := range d.dense {
 		d.dense[i].init(d, slots.Slot(i))
@@ -78,7 +85,8 @@ func (ks *Keyspace) newDatabaseLocked(index int) *database {
 
 func (d *database) addShardLocked(i int) *shard {
 	a := arena.NewShared(d.ks.pool)
-	sh := &shard{arena: a, space: object.NewSpace(a, hashSeed)}
+	sh := &shard{shardValues: new(shardValues)}
+	sh.space.Init(a, hashSeed)
 	sh.space.CountKept(&d.ks.house.pending)
 	sh.space.AlsoCountKept(&d.pending)
 	if t := slots.TenantOf(d.index); t != 0 {

@@ -58,7 +58,7 @@ func TestSparsePartitionsAreCreatedOnce(t *testing.T) {
 	wg.Wait()
 	for s, p := range seen[0] {
 		require.Equal(t, slots.Slot(s), p.Slot())
-		require.Same(t, ks.dbs.get(1).shard(p.slot).arena, p.arena)
+		require.Same(t, ks.dbs.get(1).shard(p.slot).space.Arena, p.arena)
 	}
 	require.True(t, seen[0] == seen[1] && seen[0] == seen[2] && seen[0] == seen[3])
 	require.Equal(t, sparseBytes+shards*shardBytes+slots.Count/groupParts*groupBytes, ks.MemoryOf(1).FixedBytes)

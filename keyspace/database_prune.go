@@ -160,7 +160,7 @@ func (x *deadlineIndex) prune() (freed int64) {
 		x.set(first, never) // nextDue does not read the leaf after this
 		for s := first; s < first+leafSlots; s++ {
 			if b := x.find(s); b.ref != 0 {
-				b.freeTree(x.db.shard(s).arena)
+				b.freeTree(x.db.shard(s).space.Arena)
 			}
 		}
 		x.root.children[first/branchSlots].Load().children[first/leafSlots%nodeChildren].Store(nil)

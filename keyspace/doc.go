@@ -140,6 +140,7 @@
 //   - DBSIZE and KEYS, which see no half of a command: settle.go and listing.go.
 //   - WATCH: watch.go. Clients that are blocked on keys: queue.go.
 //   - Indexes: observer.go reports changes to them, and index_account.go counts their memory.
+//   - Values that link to other keys: links.go.
 //   - Eviction: evict.go for the policies, evict_sample.go and evict_sweep.go for sampling,
 //     evict_best.go for scoring, evict_random.go for the random policies, and access.go for the LRU
 //     and LFU data.

@@ -93,7 +93,7 @@ func (h *housekeeper) tryNextArena() bool {
 				continue
 			}
 			e.db, e.next = db, i+1
-			if sh.arena.BeginEvacuation(0) > 0 {
+			if sh.space.Arena.BeginEvacuation(0) > 0 {
 				e.d, e.shard, e.slot, e.prefix = d, i, i, 0
 			}
 			return true
@@ -103,7 +103,7 @@ func (h *housekeeper) tryNextArena() bool {
 }
 
 func (e *evacuation) endArena() {
-	e.d.shards[e.shard].Load().arena.EndEvacuation()
+	e.d.shards[e.shard].Load().space.Arena.EndEvacuation()
 	e.d, e.unfinished = nil, nil
 }
 

@@ -56,7 +56,7 @@ func (d *database) emptiesInPlace() bool {
 	}
 	used := int64(0)
 	for _, sh := range d.allShards() {
-		s := sh.arena.Stats()
+		s := sh.space.Arena.Stats()
 		used += s.Entries + s.Tables
 	}
 	return used <= smallDBBytes

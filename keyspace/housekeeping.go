@@ -28,6 +28,10 @@ type HousekeepingOptions struct {
 	// HasListeners, if set, reports whether clients are told of expirations in a database. Those
 	// are not delayed to form batches. It is called under a slot lock.
 	HasListeners func(db int) bool
+	// LinkChanged, if set, is told of each key that a value links to, when that value is stored or removed as a whole
+	// and WantsLinks reports true. Both are called under the lock of the value's slot.
+	LinkChanged func(db int, name []byte)
+	WantsLinks  func() bool
 	// Held, if set, is told after a run how long it held a slot at most, for
 	// "expire", "compress" and "evacuate": what clients may have waited for.
 	Held func(work string, longest time.Duration)
@@ -93,6 +97,7 @@ func (ks *Keyspace) Start(o HousekeepingOptions) {
 	h.told, h.fields, h.named, h.quit = o.Expired, o.FieldsExpired, o.NameFields, make(chan struct{})
 	h.hold.told = o.Held
 	h.expiry.hasListeners = o.HasListeners
+	ks.links = linkListener{o.WantsLinks, o.LinkChanged}
 	h.started.Store(true)
 	h.done.Go(func() { activity.Command(h.run) })
 }

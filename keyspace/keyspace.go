@@ -52,6 +52,7 @@ type Keyspace struct {
 	waitedKeys  atomic.Int64 // keys that somebody waits for
 	removalKeys atomic.Int64 // keys whose removal somebody waits for
 	house       housekeeper
+	links       linkListener
 	poison      bool                      // Options.Poison
 	snapshot    atomic.Pointer[Snapshot]  // the one that is open; changed under the gate
 	hidden      atomic.Pointer[slots.Set] // see Hide; constant, nil: none
@@ -84,7 +85,8 @@ type database struct {
 	nonEmpty slotBits // slots with keys
 	volatile slotBits // slots with keys that have a time to live
 	watched  slotBits // slots with watchers, or keys that somebody waits for
-	marks    [markKinds]slotMarks
+
+	marks *[markKinds]slotMarks // separate, so that a database fits a smaller size class of the Go heap
 
 	// See settle.go and listing.go.
 	settled  atomic.Uint64        // incremented before a slot loses its mark in shard.changed

@@ -39,7 +39,7 @@ func (ks *Keyspace) Memory() MemoryStats {
 	ks.eachDB(func(d *database) {
 		m.PartitionBytes += d.fixed.Load()
 		for _, sh := range d.allShards() {
-			s := sh.arena.Stats()
+			s := sh.space.Arena.Stats()
 			m.EntryBytes += s.Entries
 			m.TableBytes += s.Tables
 			m.Keys += sh.keys.Load()
@@ -81,14 +81,14 @@ func (ks *Keyspace) KeepSum() {
 
 func (d *database) keepSum() {
 	for _, sh := range d.allShards() {
-		sh.arena.KeepSum()
+		sh.space.Arena.KeepSum()
 	}
 }
 
 // retire takes a database out of the books: it is on its way back.
 func (d *database) retire() {
 	for _, sh := range d.allShards() {
-		sh.arena.Retire()
+		sh.space.Arena.Retire()
 		sh.space.LeaveKept()
 	}
 }
@@ -119,7 +119,7 @@ func (ks *Keyspace) blockBytes() (used int64) {
 	ks.eachTable(func(t *dbTable) {
 		for _, d := range t.of(0) {
 			for _, sh := range d.allShards() {
-				s := sh.arena.Stats()
+				s := sh.space.Arena.Stats()
 				used += s.Entries + s.Tables
 			}
 		}

@@ -28,7 +28,7 @@ type Part struct {
 
 func (p *Part) init(d *database, s slots.Slot) {
 	sh := d.shard(s)
-	p.db, p.slot, p.arena, p.space = d, s, sh.arena, sh.space
+	p.db, p.slot, p.arena, p.space = d, s, sh.space.Arena, &sh.space
 }
 
 // Len is the number of keys.
@@ -62,6 +62,7 @@ func (p *Part) Put(hash uint64, key []byte, t Type, enc Encoding, value []byte, 
 			e.write(p, key, t, enc, value, expireAt, hasExpire, lru)
 			p.countTrees(false, e.hasTrees())
 			p.countCoded(e, 1)
+			p.reportLinks(e)
 			p.markValue(at, e)
 			if hasExpire {
 				p.noteDeadline(ttlDeadlines, hash, expireAt)
@@ -78,6 +79,7 @@ func (p *Part) Put(hash uint64, key []byte, t Type, enc Encoding, value []byte, 
 	if e.Type() != t || t == object.TypeRegistered && e.Registered() != datatype.Of(t, value) {
 		p.reportRemoval(e)
 	}
+	p.reportLinks(e)
 	if e.hasTrees() {
 		dead := e.detach(p.space)
 		n, err := p.replace(e, at, key, t, enc, value, expireAt, hasExpire, lru)
@@ -99,6 +101,7 @@ func (p *Part) replace(e Entry, at place, key []byte, t Type, enc Encoding, valu
 		p.forgetValue(e)
 		e.write(p, key, t, enc, value, expireAt, hasExpire, lru)
 		p.countCoded(e, 1)
+		p.reportLinks(e)
 		p.countTrees(had, e.hasTrees())
 		p.markValue(at, e)
 		return e, nil
@@ -113,6 +116,7 @@ func (p *Part) replace(e Entry, at place, key []byte, t Type, enc Encoding, valu
 	e = Entry{to}
 	e.write(p, key, t, enc, value, expireAt, hasExpire, lru)
 	p.countCoded(e, 1)
+	p.reportLinks(e)
 	p.countTrees(had, e.hasTrees())
 	p.markValue(at, e)
 	p.move(at, r)
@@ -190,6 +194,7 @@ func (p *Part) removeAt(v view, hash uint64, e Entry, at place) {
 	if p.Observed() {
 		p.reportRemoval(e)
 	}
+	p.reportLinks(e)
 	p.noteChange(hash, e.Key(), removal, e.deadline())
 	r, hadExpire := at.b.refs[at.i], e.HasExpire()
 	if e.hasTrees() {

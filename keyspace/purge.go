@@ -15,7 +15,7 @@ func (ks *Keyspace) MemoryOf(db int) (m MemoryStats) {
 	m.PartitionBytes = d.fixed.Load()
 	m.FixedBytes = m.PartitionBytes
 	for _, sh := range d.allShards() {
-		s := sh.arena.Stats()
+		s := sh.space.Arena.Stats()
 		m.EntryBytes += s.Entries
 		m.TableBytes += s.Tables
 		m.HeldBytes += s.Held

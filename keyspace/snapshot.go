@@ -197,7 +197,7 @@ func (s *Snapshot) windUp() {
 			}
 			for _, sh := range c.d.allShards() {
 				if refs := sh.space.Unfreeze(); len(refs) > 0 {
-					s.ks.house.takeKept(keptTrees{c.d, sh.space, refs})
+					s.ks.house.takeKept(keptTrees{c.d, &sh.space, refs})
 				}
 			}
 		}

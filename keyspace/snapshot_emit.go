@@ -35,7 +35,7 @@ func (s *Snapshot) record(db int, slot slots.Slot, e Entry) (r Record) {
 // describe is record in place: a struct that was just written is slow to copy.
 func (s *Snapshot) describe(r *Record, db int, slot slots.Slot, e Entry) {
 	c := &s.dbs[db]
-	r.DB, r.Slot, r.Space = c.db, slot, c.d.shard(slot).space
+	r.DB, r.Slot, r.Space = c.db, slot, &c.d.shard(slot).space
 	r.Key, r.Value, r.Type, r.Enc = e.Key(), e.Value(), e.Type(), e.Encoding()
 	r.PackedTable = e.PackedTable()
 	r.HasExpire, r.ExpireAt, r.LRU = e.HasExpire(), 0, e.LRU()

@@ -63,7 +63,7 @@ type keptBlock struct {
 	bytes int
 }
 
-func (b keptBlock) arena(s *Snapshot) *arena.Arena { return s.dbs[b.db].d.shard(b.slot).arena }
+func (b keptBlock) arena(s *Snapshot) *arena.Arena { return s.dbs[b.db].d.shard(b.slot).space.Arena }
 
 func (q *preimages) init(s *Snapshot, o SnapshotOptions) {
 	q.s, q.limit = s, o.QueueBytes

@@ -61,7 +61,7 @@ func (st *Staged) Keys() int {
 func (st *Staged) Used() (n int64) {
 	for _, d := range st.dbs.all() {
 		for _, sh := range d.allShards() {
-			s := sh.arena.Stats()
+			s := sh.space.Arena.Stats()
 			n += s.Entries + s.Tables
 		}
 	}

@@ -9,7 +9,7 @@ func (ks *Keyspace) TableSize(db int) int64 {
 	}
 	var bytes int64
 	for _, sh := range d.allShards() {
-		bytes += sh.arena.Stats().Tables
+		bytes += sh.space.Arena.Stats().Tables
 	}
 	return bytes / bucketBytes * bucketPlaces
 }

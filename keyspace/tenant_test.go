@@ -109,7 +109,7 @@ func TestManyTenantsAreSmallAndExpire(t *testing.T) {
 		fillDB(t, ks, slots.PinnedTenant(slots.Slot(i*32), 0).DB(0), 5, 1<<50)
 		fillDB(t, ks, slots.ShardedTenant(i).DB(0), 5, 1<<50)
 	}
-	require.Less(t, heap()-before+ks.Memory().HeldBytes, int64(12<<20+256<<10))
+	require.Less(t, heap()-before+ks.Memory().HeldBytes, int64(12<<20))
 
 	for db := range ks.AllDBs() {
 		fillDB(t, ks, db, 1, unixMillis()+30)

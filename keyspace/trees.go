@@ -125,6 +125,7 @@ func (p *Part) Move(hash uint64, key []byte, to *Part, toHash uint64, toKey []by
 // forgetTrees turns an entry that is about to be removed into a string. Its trees belong to somebody else now.
 func (p *Part) forgetTrees(e Entry) {
 	p.reportRemoval(e) // while it still has its type
+	p.reportLinks(e)
 	p.countTrees(true, false)
 	p.countCoded(e, -1)
 	e.setHeader(e.header()&^(7|7<<encShift) | uint64(TypeString) | EncRaw.Bits()<<encShift)

@@ -96,8 +96,13 @@ type Space struct {
 // NewSpace makes the space of an arena. The seed is the same for all spaces of
 // a process, so that a value can be copied from one to the other.
 func NewSpace(a *arena.Arena, seed maphash.Seed) *Space {
-	return &Space{Arena: a, seed: seed, epoch: 1}
+	sp := new(Space)
+	sp.Init(a, seed)
+	return sp
 }
+
+// Init is NewSpace for a zero Space that is part of another struct.
+func (sp *Space) Init(a *arena.Arena, seed maphash.Seed) { sp.Arena, sp.seed, sp.epoch = a, seed, 1 }
 
 // CountKept makes the space count in n the bytes of blocks that are only kept
 // for a snapshot, before anybody uses it.

@@ -90,6 +90,9 @@ func (s *Server) housekeepingFields(db int, slot slots.Slot, key []byte, fields 
 	}
 }
 
+// linkChanged invalidates a key whose replies may depend on another key that has come or gone, as those of LATEST do.
+func (s *Server) linkChanged(db int, name []byte) { s.tracking.Removed(nil, db, name, false) }
+
 // slotLost is called before the keys of a slot that another node serves now are
 // dropped, with the slot locked: clients that keep copies are told. It is no
 // event: the keys are not deleted, they are elsewhere.

@@ -319,7 +319,7 @@ func (s *Server) startData() {
 	s.log.Notice("Server initialized")
 	s.ks.Start(keyspace.HousekeepingOptions{
 		Expired: s.housekeepingRemoved, FieldsExpired: s.housekeepingFields, NameFields: s.repl.feedsReplicas,
-		HasListeners: s.hasExpiryListeners, Held: s.slotHeld,
+		HasListeners: s.hasExpiryListeners, Held: s.slotHeld, LinkChanged: s.linkChanged, WantsLinks: s.tracking.Active,
 	})
 	s.apply(func() error {
 		s.ks.SetPace(int(s.cfg.Int("hz")), int(s.cfg.Int("active-expire-effort")))

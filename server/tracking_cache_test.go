@@ -232,4 +232,14 @@ func TestTrackingOfOpenBucket(t *testing.T) {
 		writer.talk(write, ":1")
 		require.Equal(t, `>[$"invalidate" *[$"sum"]]`, reader.read(), write)
 	}
+	writer.talk("TS.ADD raw 2 1", ":2")
+	const restore = "return redis.call('restore', 'raw', 0, redis.call('get', 'copy'), 'replace')"
+	writer.do("EVAL", "return redis.call('set', 'copy', redis.call('dump', 'raw'))", "0")
+	for _, removal := range []string{"DEL raw", "SET raw x", "PEXPIRE raw 1", "MOVE raw 1", "COPY copy raw REPLACE"} {
+		for i, write := range [][]string{strings.Fields(removal), {"EVAL", restore, "0"}} {
+			require.Equal(t, i == 1, reader.do("TS.GET", "sum", "LATEST") == "*[]", write)
+			writer.do(write...)
+			require.Equal(t, `>[$"invalidate" *[$"sum"]]`, reader.read(), write)
+		}
+	}
 }
