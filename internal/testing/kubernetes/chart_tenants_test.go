@@ -20,7 +20,8 @@ func TestChartTenants(t *testing.T) {
 	password := decode(t, at(m["Secret-tenant-jobs"], "data", "password"))
 	require.Regexp(t, `^jobs\.\w{32}$`, password)
 	require.Equal(t, "redis://jobs:"+password+"@db-clusternode-proxy.apps.svc.cluster.local:6379", decode(t, at(m["Secret-tenant-jobs"], "data", "url")))
-	require.Equal(t, "cluster tenant db-clusternode-nodes.apps.svc.cluster.local:6379 add jobs --if-needed --managed-by=helm --timeout=300000 --maxclients=0 "+
+	require.Equal(t, "cluster tenant db-clusternode-nodes.apps.svc.cluster.local:6379 add jobs --if-needed "+
+		"--managed-by=helm --timeout=300000 --maxclients=0 "+
 		"--maxmemory=4000000000 --maxmemory-policy=noeviction --rate-limit=0 --script-time-limit=default --yes",
 		strings.Join(m.args("Job-tenant-jobs"), " "))
 	require.Subset(t, m.args("Job-tenant-cache"), []string{"--sharded", "--maxmemory=2gb"})
@@ -30,8 +31,10 @@ func TestChartTenants(t *testing.T) {
 	require.NotContains(t, m, "Secret-tenant-cache")
 	require.NotContains(t, m, "Job-tenant-gone")
 	const lock = "cluster tenant db-clusternode-nodes.apps.svc.cluster.local:6379 lock --managed-by=helm --timeout=300000 "
-	require.Equal(t, lock+"--except=cache --except=jobs --except="+strings.Repeat("x", 63)+" --yes", strings.Join(m.args("Job-lock"), " "))
-	require.Equal(t, lock+"--yes", strings.Join(render(t, "--set", proxy).args("Job-lock"), " "), "the last tenant has left")
+	require.Equal(t, lock+"--except=cache --except=jobs --except="+strings.Repeat("x", 63)+" --yes",
+		strings.Join(m.args("Job-lock"), " "))
+	require.Equal(t, lock+"--yes", strings.Join(render(t, "--set", proxy).args("Job-lock"), " "),
+		"the last tenant has left")
 	for name, object := range m {
 		if strings.HasPrefix(name, "Job") {
 			require.LessOrEqual(t, len(at(object, "metadata", "name").(string)), 63)
@@ -56,9 +59,11 @@ func TestChartMetricsToken(t *testing.T) {
 		m := render(t, "--set", values+extra)
 		_, generated := m["Secret-metrics"]
 		require.Equal(t, extra == "", generated)
-		require.Contains(t, at(m["ConfigMap"], "data", "clusternode.conf"), "metrics-token-file /etc/clusternode/metrics/token\n")
+		require.Contains(t, strings.Join(m.args("StatefulSet"), " "), "--metrics-token-file /etc/clusternode/metrics/token")
+		require.NotContains(t, at(m["ConfigMap"], "data", "clusternode.conf"), "metrics-token-file", "0.6.0 refuses it")
 		require.Contains(t, fmt.Sprint(at(m.pod("StatefulSet"), "spec", "volumes")), "secretName:"+secret)
 		require.Contains(t, fmt.Sprint(m["ServiceMonitor"]), "credentials:map[key:token name:"+secret+"]")
 	}
-	require.NotContains(t, fmt.Sprint(render(t, "--set", "metrics.serviceMonitor.enabled=true")["ServiceMonitor"]), "credentials")
+	require.NotContains(t, fmt.Sprint(render(t, "--set", "metrics.serviceMonitor.enabled=true")["ServiceMonitor"]),
+		"credentials")
 }

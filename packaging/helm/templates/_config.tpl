@@ -17,7 +17,6 @@ cluster-preferred-endpoint-type hostname
 {{- end }}
 {{- if (.Values.proxy).enabled }}
 {{ include "clusternode.proxyConfig" . }}
-metrics-token-file /etc/clusternode/metrics/token
 {{- end }}
 {{- if (.Values.dashboard).enabled }}
 {{ include "clusternode.dashboardConfig" . }}

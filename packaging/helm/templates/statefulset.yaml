@@ -63,6 +63,11 @@ spec:
             - $(POD_IP)
             - --availability-zone
             - $(ZONE)
+            {{- if include "clusternode.metricsSecret" . }}
+            # Not in the ConfigMap, which a pod also reads if it restarts before an upgrade has given it this volume.
+            - --metrics-token-file
+            - /etc/clusternode/metrics/token
+            {{- end }}
           env:
             - name: POD_NAME
               valueFrom:
