@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -103,6 +104,8 @@ func (c *client) receive(b batch) error {
 				return fmt.Errorf("%d replies to %d commands: %.100s", len(got), len(b.commands), got)
 			}
 			return nil
+		case slices.ContainsFunc(v.Elems, isScratchKey) && b.listsKeysAt(len(got)):
+			return fmt.Errorf("KEYS has seen half of a script: %.200s", v)
 		case b.modal || v.Type == '>':
 			continue
 		case v.IsError():
@@ -113,6 +116,13 @@ func (c *client) receive(b batch) error {
 		}
 		got = append(got, v)
 	}
+}
+
+func isScratchKey(v testserver.Value) bool { return strings.HasSuffix(v.Str, scratchSuffix) }
+
+// listsKeysAt reports whether a reply is known to be that of KEYS. SCAN may see half of a script.
+func (b batch) listsKeysAt(reply int) bool {
+	return !b.modal && reply < len(b.commands) && b.commands[reply][0] == "KEYS"
 }
 
 func (b batch) String() string {

@@ -6,7 +6,7 @@
 // later writes would hide a difference. After each round, the replica and two new processes that
 // load the primary's RDB file and AOF must have the primary's data. During a round, a watchdog
 // checks that every connection gets its replies and that memory stays bounded. If not, the test
-// prints the goroutines of both nodes.
+// prints the goroutines of both nodes. KEYS must never list a key that exists only during a script.
 //
 // archive_test.go compares restores of an archive with the data after each round.
 // tenants_linux_test.go gives one tenant the same commands with large sizes and counts, and watches its neighbor.

@@ -33,7 +33,11 @@ while i <= #ARGV do
 end
 return out`
 	copyBody = "local v = redis.call('DUMP', KEYS[1]) return v and redis.call('RESTORE', KEYS[2], ARGV[1], v, 'REPLACE')"
-	library  = "#!lua name=mixed\nredis.register_function('run', function(KEYS, ARGV) " + runBody + " end)\n" +
+	// scratchBody builds the name of a key that exists only while it runs. No other client may see that key.
+	scratchBody = "local k = KEYS[1] .. '" + scratchSuffix + "' redis.call('SET', k, 1) " +
+		"for i = 1, tonumber(ARGV[1]) do end return redis.call('DEL', k)"
+	scratchSuffix = ":scratch"
+	library       = "#!lua name=mixed\nredis.register_function('run', function(KEYS, ARGV) " + runBody + " end)\n" +
 		"redis.register_function{function_name = 'slow', flags = {'no-writes'}, callback = function(KEYS) " + slowBody + " end}"
 	helloPayload = "\x00\x05hello\x0a\x00\x63\x72\xdf\x76\x65\x34\x20\x0a"
 )
@@ -372,6 +376,8 @@ func (g *generator) single(w string) string {
 	case "slowsha":
 		sum := sha1.Sum([]byte(slowBody))
 		return hex.EncodeToString(sum[:])
+	case "scratchscript":
+		return g.pick("", "#!lua\n") + scratchBody
 	case "copyscript":
 		return copyBody
 	case "library":
