@@ -34,21 +34,25 @@ type patient struct {
 }
 
 func startPatient(t *testing.T, args ...string) *patient {
-	nodes := testserver.StartNodes(t, ours(t), 6, append([]string{"--cluster-node-timeout", "60000", "--repl-diskless-sync-delay", "0"}, args...)...)
+	const config = "cluster-enabled yes\ncluster-node-timeout 60000\nrepl-diskless-sync-delay 0\n"
+	var nodes []*testserver.Server
 	create := []string{"create", "--yes", "--replicas", "1"}
-	for _, n := range nodes {
+	for range 6 {
+		n := testserver.Start(t, ours(t), testserver.Options{Config: config, Args: args})
+		nodes = append(nodes, n)
 		create = append(create, n.Addr)
 	}
 	status, out := runCLI(t, create...)
 	require.Zero(t, status, out)
 	p := &patient{T: t, dashboard: openDashboard(t, nodes[1]), entry: nodes[1], primary: nodes[0], metrics: map[*testserver.Server]int{}}
+	p.do(p.entry, "CONFIG REWRITE")
 	st := p.dashboard.await(func(st *overview.State) bool { return len(st.Nodes) == 6 && healthy(st) })
 	p.replica = nodes[slices.IndexFunc(nodes, func(n *testserver.Server) bool { return n.Addr == st.Nodes[1].Address })]
 	for _, n := range []*testserver.Server{p.primary, p.replica} {
 		port, err := testserver.FreePort()
 		require.NoError(t, err)
 		p.metrics[n] = port
-		p.do(n, "CONFIG SET metrics-port "+strconv.Itoa(port))
+		p.do(n, "CONFIG SET metrics-port "+strconv.Itoa(port), "CONFIG REWRITE")
 	}
 	return p
 }
@@ -73,8 +77,6 @@ func (p *patient) awaitCheck(ok func(checked) bool) (c checked) {
 		status, out := runCLI(p.T, "check", "--json", p.entry.Addr)
 		c = checked{status: status}
 		require.NoError(p, json.Unmarshal([]byte(out), &c))
-		// The nodes have no file in which the tests could save what they set.
-		c.Warnings = slices.DeleteFunc(c.Warnings, func(f finding) bool { return f.Kind == string(health.Unsaved) })
 		require.True(attempt, ok(c), "%+v", c)
 	})
 	return c
@@ -131,6 +133,8 @@ func (p *patient) repair(command, value string) {
 
 func (p *patient) recovers() {
 	p.Helper()
+	p.do(p.primary, "CONFIG REWRITE") // A repair may have left a directive with a new value.
+	p.do(p.replica, "CONFIG REWRITE")
 	p.awaitCheck(func(c checked) bool { return c.status == 0 && len(c.Problems)+len(c.Warnings) == 0 })
 }
 

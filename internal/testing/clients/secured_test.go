@@ -29,6 +29,7 @@ type securedCluster struct {
 	t       *testing.T
 	certs   certgen.Files
 	aclFile string
+	config  string // of each node's file
 	nodes   []*testserver.Server
 }
 
@@ -51,16 +52,18 @@ func startSecuredNodes(t *testing.T, n int, nodeTimeout string) *securedCluster 
 	c := &securedCluster{t: t, certs: certs, aclFile: filepath.Join(dir, "users.acl")}
 	require.NoError(t, os.WriteFile(c.aclFile, []byte(documentedUsers(t)), 0o600))
 	for range n {
-		c.nodes = append(c.nodes, c.start("--cluster-enabled", "yes", "--cluster-node-timeout", nodeTimeout, "--aclfile", c.aclFile))
+		c.config = "cluster-node-timeout " + nodeTimeout + "\n"
+		c.nodes = append(c.nodes, c.start("--cluster-enabled", "yes", "--aclfile", c.aclFile))
 	}
 	return c
 }
 
 func (c *securedCluster) start(args ...string) *testserver.Server {
-	return testserver.Start(c.t, ours(c.t), testserver.Options{TLS: c.certs.ClientConfig(), Args: slices.Concat(c.certs.Args(), args, []string{
+	args = slices.Concat(c.certs.Args(), args, []string{
 		"--tls-cluster", "yes", "--tls-replication", "yes", "--repl-diskless-sync-delay", "0",
 		"--masteruser", "replication", "--masterauth", passwordOf("replication"),
-	})})
+	})
+	return testserver.Start(c.t, ours(c.t), testserver.Options{TLS: c.certs.ClientConfig(), Config: c.config, Args: args})
 }
 
 func (c *securedCluster) addrs() (addrs []string) {
@@ -90,16 +93,12 @@ func runCLI(args []string) (status int, output string) {
 // replicaWarning starts the warnings of check about shards whose replica is missing, or has only just joined.
 var replicaWarning = regexp.MustCompile(`\[WARNING\] (no replica can|(each of )?[\d.:,\s]+is\s+synchronizing)`)
 
-// timeoutWarning starts the warning of check that the nodes have no file with the value of set-timeout.
-var timeoutWarning = regexp.MustCompile(`\[WARNING\] a restart of [\d.:,\s]+would[^(]*\(cluster-node-timeout\)`)
-
 // admin runs a subcommand that must succeed without skipping anything.
 func (c *securedCluster) admin(args ...string) string {
 	c.t.Helper()
 	status, out := c.try("admin", args...)
 	require.Zero(c.t, status, "%q\n%s", args, out)
-	rest := timeoutWarning.ReplaceAllString(replicaWarning.ReplaceAllString(out, ""), "")
-	require.NotRegexp(c.t, "NOPERM|WARNING|not compared", rest)
+	require.NotRegexp(c.t, "NOPERM|WARNING|not compared", replicaWarning.ReplaceAllString(out, ""))
 	return out
 }
 

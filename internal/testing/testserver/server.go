@@ -36,6 +36,8 @@ type Options struct {
 	Inside []string
 	// Args are directives as on the command line, after --port, --dir and --save "".
 	Args []string
+	// Config, unless it is empty, is the content of a configuration file in Dir. CONFIG REWRITE needs one.
+	Config string
 	// Verb runs `binary verb --port N --dir DIR args...` in place of a single node.
 	Verb string
 	// TLS makes Port the server's tls-port, with no plain port, and is how to connect to it. Args must name the certificates.
@@ -130,6 +132,12 @@ func launchOnce(bin Binary, opts Options) (*Server, error) {
 	}
 	if opts.Verb != "" {
 		s.args = []string{opts.Verb}
+	}
+	if opts.Config != "" {
+		s.args = []string{filepath.Join(s.Dir, "redis.conf")}
+		if err := os.WriteFile(s.args[0], []byte(opts.Config), 0o600); err != nil {
+			return nil, err
+		}
 	}
 	s.args = append(s.args, s.portOption(), strconv.Itoa(s.Port), "--dir", s.Dir)
 	if s.tls != nil {
