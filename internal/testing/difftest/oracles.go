@@ -56,6 +56,7 @@ var differences = []difference{
 	{[]string{"redis8"}, "hpexpireat", nxFrom(4), "the same"},
 	{[]string{"redis8"}, "hsetex", nxFrom(2), "NX is Valkey's"},
 	{[]string{"redis", "redis72"}, "bitcount", func(args []string) bool { return len(args) == 3 }, "the end is optional, as in Valkey"},
+	{[]string{"redis", "redis72", "redis8"}, "client kill", severalIDs, "ID takes a list, as in Valkey"},
 	{[]string{"redis8", "valkey"}, "bitcount", not(plainRange(2, 2)), "checks arguments before the key, since 8.0"},
 	{[]string{"redis8", "valkey"}, "bitpos", not(plainRange(3, 1)), "checks arguments before the key, since 8.0"},
 	{[]string{"redis8", "valkey"}, "scan", not(plainCursor), "accepts decimal cursors only, since 8.0"},
@@ -162,6 +163,15 @@ func nxFrom(at int) func([]string) bool {
 	return func(args []string) bool {
 		return slices.ContainsFunc(args[min(at, len(args)):], func(a string) bool { return strings.EqualFold(a, "nx") })
 	}
+}
+
+// severalIDs says that the first filter of CLIENT KILL is ID, and that a second integer follows it.
+func severalIDs(args []string) bool {
+	if len(args) < 5 || !strings.EqualFold(args[2], "id") {
+		return false
+	}
+	_, err := strconv.ParseInt(args[4], 10, 64)
+	return err == nil
 }
 
 func limitedStore(args []string) bool {
