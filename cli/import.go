@@ -35,9 +35,10 @@ keys pass through this tool instead, with DUMP and RESTORE. They also do if the
 source refuses MIGRATE, as managed services do, or if only one side has TLS.
 Without --from-tls, --tls applies to both.`,
 	example: "clusternode cluster import 10.0.0.4:7000 --from old.example:6379",
-	options: slices.Concat([]string{"from", "copy", "move", "replace", "allow-missing-indexes", "yes", "timeout", "pipeline"}, sourceOptions),
-	means:   map[string][2]string{"from": {"HOST:PORT", "standalone server to import from"}},
-	run:     runImport,
+	options: slices.Concat([]string{"from", "copy", "move", "replace",
+		"allow-missing-indexes", "yes", "timeout", "pipeline"}, sourceOptions),
+	means: map[string][2]string{"from": {"HOST:PORT", "standalone server to import from"}},
+	run:   runImport,
 }
 
 func runImport(s *session) (any, error) {

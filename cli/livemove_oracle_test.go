@@ -163,7 +163,8 @@ type syncProcess struct {
 
 // startSyncProcess answers the first question.
 func startSyncProcess(t *testing.T, target, source string, options ...string) *syncProcess {
-	args := []string{"cluster", "sync", target, "--from", source, "--cutover", "--pause", "600000", "--watch-source", "0", "--json"}
+	args := []string{"cluster", "sync", target, "--from", source, "--cutover", "--pause", "600000",
+		"--watch-source", "0", "--json"}
 	p := &syncProcess{cmd: exec.Command(serverBinary(t, "ours").Path, append(args, options...)...), events: make(chan syncEvent, 1<<16)}
 	var stderr strings.Builder
 	p.cmd.Stderr = &stderr

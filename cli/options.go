@@ -231,7 +231,8 @@ var optionTable = []option{
 	{[]string{"match", "pattern"}, "PATTERN", "restore only the keys that match; may be repeated", addPattern},
 	{[]string{"delete-extra"}, "", "delete the selected keys that did not exist at the restore point", flagTo(func(o *options) *bool { return &o.restore.deleteExtra })},
 	{[]string{"shift-ttls"}, "", "give keys and hash fields the TTLs that they had at the restore point", flagTo(func(o *options) *bool { return &o.restore.shiftTTLs })},
-	{[]string{"shared"}, "", "restore users, tenants and settings even if the target is in use", flagTo(func(o *options) *bool { return &o.restore.shared })},
+	{[]string{"shared"}, "", "restore users, tenants and settings even if the target is in use",
+		flagTo(func(o *options) *bool { return &o.restore.shared })},
 	{[]string{"by"}, "METRIC", "what to balance: slots (default), keys, memory or load", setMeasure},
 	{[]string{"weight"}, "NODE=WEIGHT ...", "relative share of a primary (default 1)", func(o *options, v string) error {
 		o.weights = append(o.weights, strings.Split(v, ",")...)
@@ -246,7 +247,8 @@ var optionTable = []option{
 	{[]string{"pipeline"}, "N", "keys per MIGRATE command (default 100)", numberTo(1, func(o *options) *int { return &o.pipeline })},
 	{[]string{"replace"}, "", "overwrite keys that exist on the target", flagTo(func(o *options) *bool { return &o.replace })},
 	{[]string{"copy"}, "", "keep the keys on the source (default)", func(*options, string) error { return nil }},
-	{[]string{"move"}, "", "delete the keys on the source when the target has saved them", flagTo(func(o *options) *bool { return &o.move })},
+	{[]string{"move"}, "", "delete the keys on the source when the target has saved them",
+		flagTo(func(o *options) *bool { return &o.move })},
 	{[]string{"from-pass"}, "PASSWORD", "password of the source", textTo(func(o *options) *string { return &o.fromWho.Password })},
 	{[]string{"from-user"}, "NAME", "ACL user of the source", textTo(func(o *options) *string { return &o.fromWho.User })},
 	{[]string{"from-askpass"}, "", "read the source's password from standard input", flagTo(func(o *options) *bool { return &o.fromAskPass })},
@@ -259,7 +261,8 @@ var optionTable = []option{
 	{[]string{"cutover"}, "", "when the target has caught up, pause writes on the source and finish", flagTo(func(o *options) *bool { return &o.cutover })},
 	{[]string{"pause"}, "MILLISECONDS", "how long --cutover pauses writes (default 60000)", millisecondsTo(func(o *options) *time.Duration { return &o.pause })},
 	{[]string{"watch-source"}, "DURATION",
-		"fail if the source runs a write within this time after the pause; 0 for no watch (default 10s unless it refuses writes)",
+		"fail if the source runs a write within this time after the pause; " +
+			"0 for no watch (default 10s unless it refuses writes)",
 		setWatchSource},
 	{[]string{"method"}, "METHOD", "psync or scan (default: psync if the source allows it)", setMethod},
 	{[]string{"enable-notifications"}, "", "let sync set the source's notify-keyspace-events while it runs", flagTo(func(o *options) *bool { return &o.sync.notifications })},

@@ -203,7 +203,8 @@ func TestSubcommandsRecognizeProxyPorts(t *testing.T) {
 	withProfile(t, path, "restore --yes --tenant jobs --from "+filepath.Join(same.Dir, "dump.rdb")+" "+proxy)
 	withProfile(t, path, "backup --to "+dir+" "+proxy)
 
-	for _, line := range []string{"check @", "info @", "call @ PING", "autopilot status @", "voters @", "tenant list @", "compare --tenant jobs " + same.Addr + " @",
+	for _, line := range []string{"check @", "info @", "call @ PING", "autopilot status @", "voters @", "tenant list @",
+		"compare --tenant jobs " + same.Addr + " @",
 		"restore @ --yes --replace --tenant jobs --from " + dir} {
 		words := func(addr string) string { return strings.Replace(line, "@", addr, 1) }
 		withProfile(t, path, words("redis://:hunter@"+proxy))

@@ -31,7 +31,8 @@ func TestRestartStops(t *testing.T) {
 	for i, n := range g.nodes {
 		mustDo(t, n, "CONFIG", "SET", "cluster-announce-human-nodename", "cache-"+strconv.Itoa(i))
 	}
-	require.Contains(t, run(t, "restart", g.nodes[0].Addr, "--exec", "echo {name} >>"+ran, "--force", "--discard-unsaved", "--dry-run").out, "echo cache-2 >>")
+	require.Contains(t, run(t, "restart", g.nodes[0].Addr, "--exec", "echo {name} >>"+ran,
+		"--force", "--discard-unsaved", "--dry-run").out, "echo cache-2 >>")
 	for _, name := range []string{"`true`", "-n", `a\b`, "../a"} {
 		require.Equal(t, "OK", mustDo(t, g.nodes[2], "CONFIG", "SET", "cluster-announce-human-nodename", name).Str)
 		fails("could interpret", `echo "{name}" >>`+ran, "--yes", "--force")

@@ -76,7 +76,8 @@ func (r *restoreReport) whyNoKey() string {
 		return "the source is empty at this point, or the options exclude all of its keys. " +
 			"Check --from and the selection, and for an archive also --at and --lineage"
 	case r.Expired:
-		return "all selected keys have expired. Unless the source is an AOF, --shift-ttls gives them the TTLs that they had in the source"
+		return "all selected keys have expired. " +
+			"Unless the source is an AOF, --shift-ttls gives them the TTLs that they had in the source"
 	}
 	return ""
 }

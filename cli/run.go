@@ -57,7 +57,14 @@ func (v *subcommand) option(name string) option {
 }
 
 // subcommands in the order of help.
-var subcommands = []*subcommand{&createSubcommand, &checkSubcommand, &infoSubcommand, &watchSubcommand, &eventsSubcommand, &memorySubcommand, &slowlogSubcommand, &reportSubcommand, &callSubcommand, &configureSubcommand, &tenantSubcommand, &addNodeSubcommand, &delNodeSubcommand, &reshardSubcommand, &rebalanceSubcommand, &fixSubcommand, &assessSubcommand, &importSubcommand, &compareSubcommand, &verifySubcommand, &syncSubcommand, &allowWritesSubcommand, &backupSubcommand, &restoreSubcommand, &archiveSubcommand, &failoverSubcommand, &votersSubcommand, &regionSubcommand, &scaleSubcommand, &autopilotSubcommand, &restartSubcommand, &rotatePasswordSubcommand, &rotateSecretSubcommand, &setTimeoutSubcommand}
+var subcommands = []*subcommand{
+	&createSubcommand, &checkSubcommand, &infoSubcommand, &watchSubcommand, &eventsSubcommand, &memorySubcommand,
+	&slowlogSubcommand, &reportSubcommand, &callSubcommand, &configureSubcommand, &tenantSubcommand, &addNodeSubcommand,
+	&delNodeSubcommand, &reshardSubcommand, &rebalanceSubcommand, &fixSubcommand, &assessSubcommand, &importSubcommand,
+	&compareSubcommand, &verifySubcommand, &syncSubcommand, &allowWritesSubcommand, &backupSubcommand,
+	&restoreSubcommand, &archiveSubcommand, &failoverSubcommand, &votersSubcommand, &regionSubcommand, &scaleSubcommand,
+	&autopilotSubcommand, &restartSubcommand, &rotatePasswordSubcommand, &rotateSecretSubcommand, &setTimeoutSubcommand,
+}
 
 // Streams are what a subcommand reads and prints to.
 type Streams struct {

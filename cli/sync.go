@@ -163,7 +163,8 @@ func (s *session) confirmSync(y *datasync.Syncer, sourceWho client.Credentials, 
 		for _, text := range syncWarnings(&s.Access, &s.o, s.args[0], sourceWho) {
 			report.Notice(text)
 		}
-		question := fmt.Sprintf("Copy %s from %s to %s", errtext.Count(keys, "key"), describeTenant(s.o.scope.FromTenant, s.o.from), describeTenant(s.o.scope.Tenant, s.args[0]))
+		question := fmt.Sprintf("Copy %s from %s to %s", errtext.Count(keys, "key"),
+			describeTenant(s.o.scope.FromTenant, s.o.from), describeTenant(s.o.scope.Tenant, s.args[0]))
 		if existing > 0 {
 			question += fmt.Sprintf(", and delete its %s", errtext.Count(existing, "key"))
 		}

@@ -77,12 +77,13 @@ func TestSyncFailsIfAClientWritesToTheTarget(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
 	for name, c := range map[string]struct{ rules, options, writes, fails string }{
-		"watch":          {writes: "SET a other", fails: "SET by client"},
-		"scan":           {options: "--method scan", writes: "EVAL return(redis.call('del','a')) 0", fails: "DEL by client"},
-		"statistics":     {rules: "-client|import-watch", writes: "SET a other", fails: "it has run SET"},
-		"copied":         {options: "--map-db 0=1", writes: "SET b 1; MOVE b 1", fails: "MOVE by client"},
-		"other database": {options: "--map-db 0=1 --watch-source 0", writes: "SET a other; FLUSHDB; SELECT 1; GET a; DEL none"},
-		"only reads":     {rules: "-client|import-watch", writes: "GET a"},
+		"watch":      {writes: "SET a other", fails: "SET by client"},
+		"scan":       {options: "--method scan", writes: "EVAL return(redis.call('del','a')) 0", fails: "DEL by client"},
+		"statistics": {rules: "-client|import-watch", writes: "SET a other", fails: "it has run SET"},
+		"copied":     {options: "--map-db 0=1", writes: "SET b 1; MOVE b 1", fails: "MOVE by client"},
+		"other database": {options: "--map-db 0=1 --watch-source 0",
+			writes: "SET a other; FLUSHDB; SELECT 1; GET a; DEL none"},
+		"only reads": {rules: "-client|import-watch", writes: "GET a"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

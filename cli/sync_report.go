@@ -147,7 +147,8 @@ func (r *syncReport) failed(err error) {
 // cutover reports a successful cutover. allow is the command that lifts the source's refusal of writes.
 func (r *syncReport) cutover(target string, c *datasync.Cutover, allow string) {
 	pauseEnds := c.PauseEnds
-	e := syncEvent{Event: "cutover", DrainMS: new(c.Drain.Milliseconds()), PauseEnds: pauseEnds.UTC().Truncate(time.Millisecond)}
+	e := syncEvent{Event: "cutover", DrainMS: new(c.Drain.Milliseconds())}
+	e.PauseEnds = pauseEnds.UTC().Truncate(time.Millisecond)
 	if c.Refuses {
 		e.Allow = strings.TrimSpace(allow)
 	}

@@ -196,7 +196,8 @@ func TestCutoverWithoutPause(t *testing.T) {
 			source, target := startSyncSide(t, 0, 0), startSyncSide(t, 0, 0)
 			front := startEndpoint(t, source.addr())
 			front.terse.Store(name == "no statistics")
-			args := slices.Concat([]string{"sync", target.addr(), "--from", front.addr, "--cutover", "--replace", "--watch-source", "0"},
+			args := slices.Concat([]string{"sync", target.addr(), "--from", front.addr, "--cutover", "--replace",
+				"--watch-source", "0"},
 				source.restrict(rules+" -client|pause -config|set"))
 			stop := source.write()
 			got := run(t, append(args, "--yes")...)

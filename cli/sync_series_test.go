@@ -72,7 +72,8 @@ func TestSyncCopiesLinkedSeriesAgain(t *testing.T) {
 		"MULTI; SELECT 1; SET x 1; RENAME x {a}s; SELECT 0; TS.ADD {a}s 15 1; TS.ADD {a}s 25 1; DEL {a}s; EXEC",
 	} {
 		source.reopen()
-		source.on(source.servers[0], "FLUSHALL; TS.CREATE {a}s; TS.CREATE {a}d; TS.CREATERULE {a}s {a}d AGGREGATION sum 10; TS.ADD {a}s 1 1; SET x 1")
+		source.on(source.servers[0], "FLUSHALL; TS.CREATE {a}s; TS.CREATE {a}d; TS.CREATERULE {a}s {a}d AGGREGATION sum 10; "+
+			"TS.ADD {a}s 1 1; SET x 1")
 		r := startSync(t, target, source, "--cutover", "--replace")
 		r.sayYes()
 		r.await("synced", "")

@@ -56,7 +56,8 @@ func TestWatchOfTheSourceEnds(t *testing.T) {
 	args = append(args, source.restrict("-client|pause")...)
 	require.Contains(t, run(t, append(args, "--from", source.addr())...).err, "--watch-source requires --cutover")
 	terse := startEndpoint(t, source.addr())
-	require.Contains(t, run(t, append(args, "--cutover", "--method", "scan", "--from", terse.addr)...).err, "needs INFO commandstats")
+	require.Contains(t, run(t, append(args, "--cutover", "--method", "scan", "--from", terse.addr)...).err,
+		"needs INFO commandstats")
 	require.Contains(t, run(t, append(args, "--cutover", "--from", source.addr())...).out, "no write")
 }
 

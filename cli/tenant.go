@@ -18,8 +18,10 @@ import (
 )
 
 var (
-	tenantSettings = []string{"maxmemory", "maxmemory-policy", "maxclients", "rate-limit", "script-time-limit", "notify-keyspace-events", "managed-by"}
-	tenantOptions  = slices.Concat([]string{"sharded"}, tenantSettings, []string{"new-file", "if-needed", "finish", "except"})
+	tenantSettings = []string{"maxmemory", "maxmemory-policy", "maxclients", "rate-limit", "script-time-limit",
+		"notify-keyspace-events", "managed-by"}
+	tenantOptions = slices.Concat([]string{"sharded"}, tenantSettings,
+		[]string{"new-file", "if-needed", "finish", "except"})
 	tenantPassword = credential{name: "password", variable: "CLUSTERNODE_TENANT_PASSWORD"}
 )
 
@@ -139,7 +141,8 @@ func (r *tenantRun) parse(action string, names []string) error {
 	known, ok := tenantActions[action]
 	locksManaged := action == "lock" && r.given("managed-by")
 	if !ok || len(names) == 0 && action != "list" && !locksManaged {
-		return topology.Usagef("usage: clusternode cluster tenant HOST:PORT list, or add|set|lock|remove|rotate-password NAME")
+		return topology.Usagef("usage: clusternode cluster tenant HOST:PORT list, " +
+			"or add|set|lock|remove|rotate-password NAME")
 	}
 	for _, name := range tenantOptions {
 		if r.given(name) && !slices.Contains(known.options, name) {
@@ -226,7 +229,8 @@ func (r *tenantRun) rotate() (any, error) {
 }
 
 func (r *tenantRun) retire() error {
-	if err := r.confirm(fmt.Sprintf("Clients of tenant %s with an older password will be disconnected. Do all use the newest?", r.Name)); err != nil {
+	const question = "Clients of tenant %s with an older password will be disconnected. Do all use the newest?"
+	if err := r.confirm(fmt.Sprintf(question, r.Name)); err != nil {
 		return err
 	}
 	if err := r.cluster.Retire(r.Request); err != nil {
@@ -252,7 +256,8 @@ func (r *tenantRun) lock() (any, error) {
 	}
 	locked, err := r.lockTenants()
 	for _, name := range locked {
-		r.out.okf("Tenant %s is locked, and keeps its keys. To unlock it, run:%s", name, r.view.Command("tenant", "rotate-password", name))
+		r.out.okf("Tenant %s is locked, and keeps its keys. To unlock it, run:%s", name,
+			r.view.Command("tenant", "rotate-password", name))
 	}
 	if err != nil {
 		return nil, err

@@ -72,7 +72,8 @@ func TestTenantSubcommand(t *testing.T) {
 	tenant("rotate-password jobs --finish", nil)
 	await(func() bool { return use(jobs, "PING") != nil })
 
-	got := runWith(t, "", []string{"CLUSTERNODE_TENANT_PASSWORD=chosen"}, g.words("tenant $0 -a admin add jobs --if-needed")...)
+	got := runWith(t, "", []string{"CLUSTERNODE_TENANT_PASSWORD=chosen"},
+		g.words("tenant $0 -a admin add jobs --if-needed")...)
 	require.Zero(t, got.status, got)
 	require.NotContains(t, got.out, "chosen")
 	await(func() bool {
@@ -90,7 +91,8 @@ func TestTenantSubcommand(t *testing.T) {
 	require.Regexp(t, `jobs +127\S+ +3 .* locked`, g.must("tenant $0 -a admin list"))
 	g.refused("tenant $0 -a admin add jobs --if-needed", "is locked")
 	require.Contains(t, runWith(t, "", nil, g.words("tenant $0 lock jobs --managed-by helm")...).err, "either a NAME")
-	got = runWith(t, "", []string{"CLUSTERNODE_TENANT_PASSWORD=chosen"}, g.words("tenant $0 -a admin add jobs --if-needed")...)
+	got = runWith(t, "", []string{"CLUSTERNODE_TENANT_PASSWORD=chosen"},
+		g.words("tenant $0 -a admin add jobs --if-needed")...)
 	require.Zero(t, got.status, got)
 	await(func() bool { return use(chosen, "PING") == nil })
 	tenant("lock cache", nil)

@@ -44,7 +44,8 @@ var netTable = []row{
 	integer("proxy-tls-port", 0, 0, 65535).fixed().
 		extension("The same for TLS clients. It requires `tls-port`."),
 	choice("proxy-split-writes", "auto", "auto", "yes", "no").shared().
-		extension("With `yes`, the proxy splits MSET, DEL and UNLINK by slot, and keeps the order of writes only within a slot. " +
+		extension("With `yes`, the proxy splits MSET, DEL and UNLINK by slot, " +
+			"and keeps the order of writes only within a slot. " +
 			"`auto` means `yes` in a cluster that has run 0.6.0 or older, and otherwise `no`. It does not affect tenants. " +
 			"See [Writes across slots](../develop/tenants.md#writes-across-slots)."),
 	integer("dashboard-port", 0, 0, 65535).local().
@@ -60,7 +61,8 @@ var netTable = []row{
 	yesNo("metrics-tls", false).local().
 		extension("Serves `metrics-port` with [TLS](../security/tls.md#the-http-port)."),
 	optional("metrics-token-file").fixed().
-		extension("A file with a bearer token. A scrape that sends it also gets the [series of tenants](../operate/monitoring.md#tenants). The node reads the file at each scrape."),
+		extension("A file with a bearer token. A scrape that sends it also gets the " +
+			"[series of tenants](../operate/monitoring.md#tenants). The node reads the file at each scrape."),
 	integer("tracking-table-max-keys", 1000000, 0, maxInt64).shared(),
 }
 

@@ -274,7 +274,8 @@ func TestMembersNeedNoPassword(t *testing.T) {
 func TestNodesWithoutACommonPasswordMeetEachOther(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	nodes := []*testNode{startNode(t, "a", guardedBy("a")), startNode(t, "b", guardedBy()), startNode(t, "c", guardedBy("c"))}
+	nodes := []*testNode{startNode(t, "a", guardedBy("a")), startNode(t, "b", guardedBy()),
+		startNode(t, "c", guardedBy("c"))}
 	nodes[0].own(0, 16383)
 	for _, n := range nodes[1:] {
 		n.meet(nodes[0])

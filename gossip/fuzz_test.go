@@ -83,7 +83,8 @@ func FuzzHandshake(f *testing.F) {
 	f.Add(append(b, make([]byte, 64)...))
 	id := identity{self: testName(3), secret: make([]byte, 32)}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		_, err := acceptHandshake(&scripted{in: bytes.NewReader(b)}, id, func(*clientHello, credentials) helloStatus { return helloOK })
+		_, err := acceptHandshake(&scripted{in: bytes.NewReader(b)}, id,
+			func(*clientHello, credentials) helloStatus { return helloOK })
 		require.Error(t, err)
 		_, err = dialHandshake(&scripted{in: bytes.NewReader(b)}, id, controlLink, "")
 		require.Error(t, err)

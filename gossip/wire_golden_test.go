@@ -55,7 +55,8 @@ func TestGoldenHandshake(t *testing.T) {
 			_, err := dialHandshake(c, identity{self: goldenClient}, kind, expect)
 			return err
 		}, func(c net.Conn) error {
-			_, err := acceptHandshake(c, identity{self: goldenServer}, func(*clientHello, credentials) helloStatus { return helloOK })
+			_, err := acceptHandshake(c, identity{self: goldenServer},
+				func(*clientHello, credentials) helloStatus { return helloOK })
 			return err
 		})
 	}

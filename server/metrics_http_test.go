@@ -250,7 +250,8 @@ func TestMetricsNameTenantsOnlyAfterALogin(t *testing.T) {
 	tc := startTenantCluster(t, 1, "--metrics-token-file", tokenFile)
 	tc.add("hidden")
 	tc.login(0, "hidden").talk("SET k v", "OK")
-	tc.admin(0).talk("CONFIG SET metrics-port "+port+";ACL SETUSER viewer on >pw +info;ACL SETUSER app on >pw +get", "OK", "OK", "OK")
+	tc.admin(0).talk("CONFIG SET metrics-port "+port+";ACL SETUSER viewer on >pw +info;ACL SETUSER app on >pw +get",
+		"OK", "OK", "OK")
 	scrapeWith := func(authorization string) string {
 		req, err := http.NewRequest(http.MethodGet, "http://127.0.0.1:"+port+"/metrics", nil)
 		require.NoError(t, err)

@@ -30,7 +30,8 @@ func (s *Server) handleSync(x *core.Ctx) {
 		x.W.Error(text)
 		return
 	}
-	r := s.repl.primary.NewReplica(c.extra().replconf, c.addr, !psync, func() { c.owner.post(message{kind: messageHangUp, c: c}) })
+	r := s.repl.primary.NewReplica(c.extra().replconf, c.addr, !psync,
+		func() { c.owner.post(message{kind: messageHangUp, c: c}) })
 	r.ClientID = c.ID
 	if text := s.repl.primary.RefuseForTypes(r); text != "" {
 		x.W.Error(text)

@@ -29,6 +29,7 @@ func TestLocalAll(t *testing.T) {
 	p = launch(t, nil, args...)
 	p.prints("Ctrl-C stops")
 	require.Equal(t, ":2", dial(t, proxyPort+1).do("EXISTS", "a", "b"))
-	require.Contains(t, dial(t, proxyPort+1).do("DEL", "a", "b"), "CROSSSLOT", "a restart does not make the cluster an old one")
+	require.Contains(t, dial(t, proxyPort+1).do("DEL", "a", "b"), "CROSSSLOT",
+		"a restart does not make the cluster an old one")
 	p.stop()
 }

@@ -164,7 +164,9 @@ func (u *User) MayRead(x *core.Ctx, key []byte) bool {
 
 // MayReadEverything reports whether one selector allows reading all keys of all databases that the user can see.
 func (u *User) MayReadEverything() bool {
-	return slices.ContainsFunc(u.selectors, func(s *Selector) bool { return s.ofTenant || s.allKeys && !s.limitsDatabases })
+	return slices.ContainsFunc(u.selectors, func(s *Selector) bool {
+		return s.ofTenant || s.allKeys && !s.limitsDatabases
+	})
 }
 
 // MayReadIn reports whether any selector allows reading a key in a database, whatever its commands.

@@ -30,7 +30,9 @@ func (s *Store) Unsaved() (names []string) {
 	current, saved := s.rulesOf(s.Users.LocalUsers(), *s.requirepass.Load()), maps.Clone(*known)
 	all := maps.Clone(saved)
 	maps.Copy(all, current)
-	maps.DeleteFunc(all, func(name, _ string) bool { return current[name] == saved[name] || s.Users.belongsToCluster(name) })
+	maps.DeleteFunc(all, func(name, _ string) bool {
+		return current[name] == saved[name] || s.Users.belongsToCluster(name)
+	})
 	if len(all) == 0 {
 		return nil
 	}

@@ -80,7 +80,8 @@ func play(t *testing.T, script func(s *scene)) {
 }
 
 func newScene(t testing.TB, r reactor.Reactor) *scene {
-	s := &scene{t: t, links: map[string]net.Conn{}, opened: map[string][]reactor.Pipe{}, down: map[string]bool{}, split: SplitAlways}
+	s := &scene{t: t, links: map[string]net.Conn{}, opened: map[string][]reactor.Pipe{},
+		down: map[string]bool{}, split: SplitAlways}
 	env := &core.Env{Table: core.NewTable(nil, families.All()...), Cluster: s}
 	s.proxy = New(Options{Env: env, Host: s, Log: redislog.New(redislog.Options{Out: io.Discard})})
 	s.assign(usualSlots)

@@ -25,7 +25,8 @@ func ProbeReads(c *client.Conn, owned *slots.Set) (r Reads, err error) {
 	if err != nil {
 		return r, err
 	}
-	return Reads{Keys: !replies[0].IsError(), Dump: runs(replies[1]), MemoryUsage: runs(replies[2]), ExpireTime: runs(replies[3]), FieldTTLs: hasFieldTTLs(replies[4])}, nil
+	return Reads{Keys: !replies[0].IsError(), Dump: runs(replies[1]), MemoryUsage: runs(replies[2]),
+		ExpireTime: runs(replies[3]), FieldTTLs: hasFieldTTLs(replies[4])}, nil
 }
 
 // ProbeFieldTTLs is [Reads.FieldTTLs] alone. The server must serve the key.

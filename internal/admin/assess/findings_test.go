@@ -74,14 +74,17 @@ func TestBuiltInModules(t *testing.T) {
 }
 
 func TestCommandsThatWeLack(t *testing.T) {
-	s := fakeSource(statistics("get config config|get psync _FT.SEARCH search.CLUSTERSET GRAPH.QUERY object|future swapdb srandmember") + "cmdstat_rejected:calls=0,rejected_calls=4\n")
+	s := fakeSource(statistics("get config config|get psync _FT.SEARCH search.CLUSTERSET GRAPH.QUERY "+
+		"object|future swapdb srandmember") +
+		"cmdstat_rejected:calls=0,rejected_calls=4\n")
 	conn, err := client.DialOnce(t.Context(), startOurs(t).Addr, client.Credentials{})
 	require.NoError(t, err)
 	defer conn.Close()
 	s.primaries[0].Conn = conn
 	var n notes
 	require.NoError(t, s.checkCommands(&n))
-	require.Equal(t, []string{"problem graph.query", "problem object|future", "problem swapdb", "note srandmember"}, namesOf(n.sorted()))
+	require.Equal(t, []string{"problem graph.query", "problem object|future", "problem swapdb", "note srandmember"},
+		namesOf(n.sorted()))
 }
 
 func TestUnknownType(t *testing.T) {

@@ -267,7 +267,8 @@ func (s *restoreRun) restoreFiles(dumps []dump, files int) (_ *RestoreResult, er
 }
 
 // sharedKept explains why the source's shared state is left out.
-const sharedKept = "The target is in use, so its users, tenants and settings stay as they are. To restore them too, use --shared."
+const sharedKept = "The target is in use, so its users, tenants and settings stay as they are. " +
+	"To restore them too, use --shared."
 
 // targetInUse reports whether the target has keys, or is the cluster of the backup, even after FLUSHALL. Its users and
 // tenants may then have been deleted on purpose.

@@ -239,7 +239,8 @@ func repeatable(args []string) bool {
 	case "CLUSTER CONFIG", "CLUSTER SHARED": // A second RESTORE would undo the changes since the first.
 		return len(args) > 2 && args[2] != "RESTORE"
 	case "CLUSTER TENANT": // An ID tells a repeated ADD from one for an existing name.
-		return len(args) > 2 && slices.Contains([]string{"LIST", "SET", "RETIRE", "LOCK", "GETFUNCTIONS", "SETFUNCTIONS"}, args[2]) ||
+		idempotent := []string{"LIST", "SET", "RETIRE", "LOCK", "GETFUNCTIONS", "SETFUNCTIONS"}
+		return len(args) > 2 && slices.Contains(idempotent, args[2]) ||
 			len(args) > 4 && slices.Contains([]string{"ADD ID", "ROTATE PASSWORD"}, args[2]+" "+args[4])
 	case "FUNCTION LOAD":
 		return args[2] == "REPLACE"

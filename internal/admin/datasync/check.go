@@ -101,7 +101,8 @@ func (y *Syncer) Prepare(confirm func(keys, existing int) error) (keys, existing
 	}
 	opened, err := y.openTarget(targets, func() error { return confirm(totalKeys(sources), totalKeys(targets)) })
 	if err == nil {
-		err = run(y.learnTarget, y.checkTargetCommands, y.checkIndexes, y.checkCutover, y.checkWhole, y.checkWatch, y.checkWait)
+		err = run(y.learnTarget, y.checkTargetCommands, y.checkIndexes, y.checkCutover,
+			y.checkWhole, y.checkWatch, y.checkWait)
 	}
 	if err != nil {
 		if _, failure := y.target.change(context.WithoutCancel(y.ctx), opened, y.refusals().refuseWrites); failure != nil {

@@ -55,7 +55,8 @@ type link struct {
 }
 
 func newLink(p Primary, bufferSize int, fail func(error), differs func(Difference, []byte)) *link {
-	l := &link{addr: p.Addr, conn: p.Conn, sending: p.sending, fail: fail, differs: differs, next: new(batch), sent: make(chan *batch, 2), free: make(chan *batch, 4)}
+	l := &link{addr: p.Addr, conn: p.Conn, sending: p.sending, fail: fail, differs: differs,
+		next: new(batch), sent: make(chan *batch, 2), free: make(chan *batch, 4)}
 	l.w = bufio.NewWriterSize(l, bufferSize)
 	return l
 }

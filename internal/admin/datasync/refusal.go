@@ -69,7 +69,9 @@ func (r refusals) allowWrites(c *client.Conn) (changed bool, err error) {
 }
 
 // change calls f for the nodes, and returns the sorted addresses of those that it has changed.
-func (d *side) change(ctx context.Context, addrs []string, f func(*client.Conn) (bool, error)) (changed []string, err error) {
+func (d *side) change(
+	ctx context.Context, addrs []string, f func(*client.Conn) (bool, error),
+) (changed []string, err error) {
 	var mu sync.Mutex
 	err = d.each(ctx, addrs, func(c *client.Conn) error {
 		did, err := f(c)
@@ -194,7 +196,8 @@ func (y *Syncer) reopenSource(ctx context.Context, p *sourcePause) {
 		return err
 	})
 	if err != nil {
-		y.report.Notice(fmt.Sprintf("The source may refuse writes until you run clusternode cluster allow-writes on it: %v", err))
+		y.report.Notice(fmt.Sprintf("The source may refuse writes until you run "+
+			"clusternode cluster allow-writes on it: %v", err))
 	}
 	p.refusing = nil
 }

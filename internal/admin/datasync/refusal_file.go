@@ -65,7 +65,8 @@ func (r refusals) inFile(c *client.Conn, value string) fileState {
 // cleanFile follows the end of a refusal with value.
 func (r refusals) cleanFile(c *client.Conn, state fileState, value string) {
 	defer r.log.ForgetCutover(c.Addr)
-	advice := fmt.Sprintf("Check the configuration file of %s. If it has %s %s, subtract %d, or a restart will refuse writes again.",
+	advice := fmt.Sprintf("Check the configuration file of %s. "+
+		"If it has %s %s, subtract %d, or a restart will refuse writes again.",
 		c.Addr, refusalDirective, value, refusalBase)
 	switch state {
 	case fileUnknown:

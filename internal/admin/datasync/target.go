@@ -35,7 +35,8 @@ type targetClient struct{ runID, id string }
 func newSyncTarget(d *side, log *topology.SettingLog, warn func(string)) *syncTarget {
 	return &syncTarget{
 		side: d, accepts: Target{Converter: dumpconv.NewConverter(), Standalone: d.standalone},
-		settings: changedSettings{name: "target", log: log, warn: warn}, guarded: map[string]bool{}, writes: newTargetWrites(),
+		settings: changedSettings{name: "target", log: log, warn: warn}, guarded: map[string]bool{},
+		writes: newTargetWrites(),
 	}
 }
 

@@ -98,7 +98,9 @@ func (im *Import) awaitReplicas(n *topology.Node) error {
 	if err != nil || n.Synchronous {
 		return err
 	}
-	expected := len(im.view.Filter(func(r *topology.Node) bool { return r.Primary == n.ID && r.Conn != nil && !r.Standby }))
+	expected := len(im.view.Filter(func(r *topology.Node) bool {
+		return r.Primary == n.ID && r.Conn != nil && !r.Standby
+	}))
 	return im.access.Await(replicationLimit, func() error {
 		now, err := topology.ReadPrimaryState(n)
 		if err == nil && (now.Acknowledged < written.Offset || len(now.Replicas) < expected) {

@@ -13,5 +13,6 @@ const (
 	ErrShardedCrossSlot = resp.ErrProxyCrossSlot + OrPinnedTenant
 	// ErrSplitWrite refuses a write that the proxy would split if the operator had chosen that.
 	ErrSplitWrite = ErrShardedCrossSlot +
-		". To split such writes by slot, which is not atomic, set proxy-split-writes yes on all nodes, or use a sharded tenant"
+		". To split such writes by slot, which is not atomic, " +
+		"set proxy-split-writes yes on all nodes, or use a sharded tenant"
 )

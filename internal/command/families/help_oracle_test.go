@@ -25,7 +25,10 @@ var helpDifferences = map[string]struct {
 }
 
 // helpAdditions describe what is newer than the oracles: the start of the first line, and the number of lines.
-var helpAdditions = map[string]map[string]int{"client": {"CAPA ": 3, "IMPORT-SOURCE ": 2, "IMPORT-WATCH ": 2, "    * MAXAGE ": 5}, "slowlog": {"GET <count> WITHUSER": 3}}
+var helpAdditions = map[string]map[string]int{
+	"client":  {"CAPA ": 3, "IMPORT-SOURCE ": 2, "IMPORT-WATCH ": 2, "    * MAXAGE ": 5},
+	"slowlog": {"GET <count> WITHUSER": 3},
+}
 
 // helpOwn are containers whose HELP describes what there is here; each entry
 // that the oracle has too stands in its words, but for these.

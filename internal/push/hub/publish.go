@@ -30,7 +30,9 @@ type publication struct {
 
 // Publish executes PUBLISH or SPUBLISH in a tenant's namespace, and returns the number of receivers on this node, and
 // whether the message goes to other nodes. bus is nil without cluster support.
-func (h *Hub[C, O]) Publish(p *Publisher[C, O], x *core.Ctx, tenant slots.Tenant, bus *gossip.Node) (receivers int, sent bool) {
+func (h *Hub[C, O]) Publish(
+	p *Publisher[C, O], x *core.Ctx, tenant slots.Tenant, bus *gossip.Node,
+) (receivers int, sent bool) {
 	channel, text := x.Args[1], x.Args[2]
 	m := publication{tenant: tenant, sharded: x.Spec.Name == "spublish"}
 	if m.sharded {

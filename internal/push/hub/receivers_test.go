@@ -57,7 +57,8 @@ func TestRemoteReceivers(t *testing.T) {
 			require.Equal(t, 1, count("c", time.Now(), peer, silent))
 		}
 		synctest.Wait()
-		require.EqualValues(t, 2, silent.calls.Load(), "only the first message waits, and one call waits for the node's return")
+		require.EqualValues(t, 2, silent.calls.Load(),
+			"only the first message waits, and one call waits for the node's return")
 		time.Sleep(overdueFor)
 	})
 }

@@ -28,7 +28,8 @@ func TestUsesOnly(t *testing.T) {
 	} {
 		def, err := schema.Parse("i", strings.Fields("SCHEMA old TEXT n NUMERIC "+tc.added))
 		require.NoError(t, err)
-		c := Command{Kind: request.KindSearch, Args: [][]byte{[]byte(tc.query)}, Dialect: 2, Scorer: "BM25STD", MaxResults: 10}
+		c := Command{Kind: request.KindSearch, Args: [][]byte{[]byte(tc.query)}, Dialect: 2,
+			Scorer: "BM25STD", MaxResults: 10}
 		_, err = New(c, def)
 		require.NoError(t, err)
 		require.Equal(t, tc.want, c.UsesOnly(def, 2), "%+v", tc)

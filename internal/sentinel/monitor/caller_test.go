@@ -15,7 +15,8 @@ func TestAnonymousCallerChangesNoPrimary(t *testing.T) {
 	g.password = "secret"
 	outsider, sentinel := Caller{true, hostIP(9)}, Caller{true, hostIP(peer.host)}
 	epochAfterVote := func(from Caller, candidate string, epoch uint64) uint64 {
-		p.m.Command(from, 2, strings.Fields(fmt.Sprint("is-master-down-by-addr 10.0.0.1 ", firstNodePort, " ", epoch, " ", candidate)))
+		p.m.Command(from, 2,
+			strings.Fields(fmt.Sprint("is-master-down-by-addr 10.0.0.1 ", firstNodePort, " ", epoch, " ", candidate)))
 		return p.m.epoch
 	}
 	require.Zero(t, epochAfterVote(outsider, "unknown", 1))

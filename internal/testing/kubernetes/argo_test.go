@@ -125,7 +125,8 @@ func TestChartArgoCDOrder(t *testing.T) {
 	}
 	kinds := []string{"Job", "RoleBinding", "StatefulSet"}
 	require.Equal(t, whileUnready, app.withUnreadyPod().outline(kinds...))
-	require.Equal(t, append(whileUnready, "PostSync: Job-restore", "PostSync: Job-tenant-jobs", "PostSync: Job-lock"), app.outline(kinds...))
+	require.Equal(t, append(whileUnready, "PostSync: Job-restore", "PostSync: Job-tenant-jobs", "PostSync: Job-lock"),
+		app.outline(kinds...))
 }
 
 func TestChartArgoCDWithOwnAnnotations(t *testing.T) {

@@ -18,7 +18,8 @@ const threePods = "shards=1,replicas=2,config.cluster-durability=sync"
 
 func TestPodsUpgradeFromRelease(t *testing.T) {
 	r := newRelease(t, "old-clusternode")
-	r.helm(t, "install", filepath.Join(r.chart, "../released/packaging/helm"), "--wait", "--set", threePods+",image.tag=0.6.0")
+	r.helm(t, "install", filepath.Join(r.chart, "../released/packaging/helm"), "--wait",
+		"--set", threePods+",image.tag=0.6.0")
 	r.password = r.secret(t, "password")
 	r.settle(t, 1, 2)
 	w := startWriters(t, r.clientOptions())
