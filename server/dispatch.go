@@ -305,10 +305,13 @@ func (w *worker) route(c *conn, spec *core.Spec) (v verdict, stopped bool) {
 			w.reject(c, spec, errMonitorKeys)
 			return finished, true
 		}
+	} else if w.unitIsRefused() {
+		w.refuse(c, spec, errStopping, asRedirection)
+		return finished, true
 	} else if w.s.pause.Until.Load() != 0 && w.s.pause.holds(w.cx.Now, spec, c) {
-		return w.parkUnlessDraining(c, spec, parkPause), true
+		return w.parkUnlessDraining(c, spec), true
 	} else if w.unitIsHeld() {
-		return w.parkUnlessDraining(c, spec, parkScriptHold), true
+		return w.parkUntilUnpaused(c, parkScriptHold), true
 	} else if anyHeld(&w.s.slotMoves.holds) && w.holdsSlot(c, spec) {
 		return w.parkUntilUnpaused(c, parkSlotHold), true
 	}
@@ -319,12 +322,12 @@ func (w *worker) route(c *conn, spec *core.Spec) (v verdict, stopped bool) {
 }
 
 // parkUnlessDraining is parkUntilUnpaused, except that a proxy must repeat its command once connections are closing.
-func (w *worker) parkUnlessDraining(c *conn, spec *core.Spec, reason parkReason) verdict {
+func (w *worker) parkUnlessDraining(c *conn, spec *core.Spec) verdict {
 	if c.scope.forwarded && w.s.life.leaving.drain.finalSince.Load() != nil {
 		w.refuse(c, spec, errStopping, asRedirection)
 		return finished
 	}
-	return w.parkUntilUnpaused(c, reason)
+	return w.parkUntilUnpaused(c, parkPause)
 }
 
 // runTimed is run for a command that is timed by itself. A batch times several commands together instead.

@@ -190,15 +190,12 @@ func (d *drainer) leaveCluster(view func() *cluster.View, endShardChannels func(
 	}
 }
 
-// beginFinal makes worker.route refuse a proxy's commands that it would pause, so that the proxy repeats them.
-func (d *drainer) beginFinal() { d.finalSince.CompareAndSwap(nil, new(time.Now())) }
-
 // closeConnections delivers the outstanding replies, and closes the connections of clients and then the proxy links.
 // Writes must be paused. A connection that opens later therefore has nothing to lose. With redirects, the
 // connections that only send commands stay open for a second call, which has the rest of the limit.
 func (d *drainer) closeConnections(limit time.Duration, redirects bool) {
 	d.redirects.Store(redirects)
-	d.beginFinal()
+	d.finalSince.CompareAndSwap(nil, new(time.Now()))
 	deadline := time.Now().Add(max(time.Until(d.finalSince.Load().Add(limit)), minDrain))
 	for _, links := range []bool{false, true} {
 		d.closesLinks.Store(links)

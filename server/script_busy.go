@@ -42,8 +42,9 @@ type scripting struct {
 	endTenantsAt  atomic.Int64 // when a shutdown ends their long scripts that have not written, or 0
 
 	// See script_shutdown.go.
-	tenantUnits atomic.Int64  // the tenants' script units that have their first locks
-	tenantHold  pausing.Pause // holds back new ones
+	tenantUnits    atomic.Int64  // the tenants' script units that have their first locks
+	tenantHold     pausing.Pause // holds back new ones
+	refusesTenants atomic.Bool   // see refuseScripts
 }
 
 // longScript is a script that has run long enough for other clients to see and kill it.

@@ -47,11 +47,26 @@ func (run *shutdownRun) blockedByScript(now bool) bool {
 
 // unitIsHeld reports whether the worker is about to start a tenant's script unit that a shutdown holds back.
 func (w *worker) unitIsHeld() bool {
-	return w.scripts.unit.budget.confined() && w.s.scripting.tenantHold.Until.Load() != 0
+	t := &w.s.scripting
+	return w.scripts.unit.budget.confined() && (t.tenantHold.Until.Load() != 0 || t.refusesTenants.Load())
 }
 
-// releaseScripts ends the hold of awaitScripts.
-func (run *shutdownRun) releaseScripts() { run.s.scripting.tenantHold.Release(pausing.ForShutdown) }
+// unitIsRefused is unitIsHeld for a unit that will not run on this node.
+func (w *worker) unitIsRefused() bool {
+	return w.scripts.unit.budget.confined() && w.s.scripting.refusesTenants.Load()
+}
+
+// releaseScripts ends the hold of awaitScripts, and lets the tenants' scripts run.
+func (run *shutdownRun) releaseScripts() {
+	run.s.scripting.refusesTenants.Store(false)
+	run.s.scripting.tenantHold.Release(pausing.ForShutdown)
+}
+
+// refuseScripts ends the hold of awaitScripts, and tells the proxies to repeat the tenants' scripts.
+func (run *shutdownRun) refuseScripts() {
+	run.s.scripting.refusesTenants.Store(true)
+	run.s.scripting.tenantHold.Release(pausing.ForShutdown)
+}
 
 // awaitScripts holds back the tenants' new scripts, and waits for their running ones and for other long scripts. The
 // pause of a failover or of the shutdown would stop all writes for that time, and a failover might time out. It reports

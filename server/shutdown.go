@@ -209,8 +209,6 @@ func (run *shutdownRun) prepare() (err error) {
 		} else if !s.scripting.abandoned.Load() {
 			run.redirectClients(limit, redirectEnd)
 			leaving.waitsFor(limit)
-			leaving.drain.beginFinal()
-			run.releaseScripts()
 			leaving.drain.closeConnections(limit, false)
 		}
 	}()
@@ -218,8 +216,11 @@ func (run *shutdownRun) prepare() (err error) {
 	if !leaving.drain.closeProxy(limit, run.abort) {
 		return errShutdownAborted
 	}
-	if s.bus != nil && s.bus.OwnsSlots() && !run.awaitScripts() {
-		return errShutdownAborted
+	if s.bus != nil && s.bus.OwnsSlots() {
+		if !run.awaitScripts() {
+			return errShutdownAborted
+		}
+		run.refuseScripts()
 	}
 	if s.bus != nil {
 		stayInSync = s.bus.LeaveInSyncSet(!run.flags.Now) // or its primary would hold writes during the save
@@ -333,9 +334,11 @@ func (run *shutdownRun) leaveSlots() error {
 	if f.Failover && !s.bus.FailOver(run.abort) || !f.Failover && !f.Now && !s.bus.HandOver(run.abort) {
 		return errShutdownAborted
 	}
-	// After a failover, the held scripts are redirected to the new primary. Without one, they would delay the
-	// draining of the proxy, so they run here, unless the shutdown has had to wait for a long script already.
-	if !s.bus.OwnsSlots() || !run.metLongScript {
+	// After a failover, the held scripts are redirected to the new primary. Without one, they run here, unless the
+	// shutdown has had to wait for a long script already. Holding them would delay the draining of the proxy.
+	if s.bus.OwnsSlots() && run.metLongScript {
+		run.refuseScripts()
+	} else {
 		run.releaseScripts()
 	}
 	// The files should have the replication ID of the new primary, which forgets the old one if it restarts too.

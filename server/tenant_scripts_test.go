@@ -218,6 +218,27 @@ func TestShutdownSendsNewTenantScriptsToSuccessor(t *testing.T) {
 	}
 }
 
+// The node's own proxy must not wait for shutdown-timeout on behalf of a script that will never run.
+func TestShutdownWithoutReplicaAnswersHeldScripts(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	tc := startTenantCluster(t, 1, "--busy-reply-threshold", "0", "--shutdown-timeout", "3600")
+	tc.add("first", "SLOT", "7", "script-time-limit", noTimeLimit)
+	tc.add("second", "SLOT", "8")
+	n, admin, first, held := tc.nodes[0], tc.admin(0), tc.login(0, "first"), tc.login(0, "second")
+	first.send("EVAL", "redis.call('set', 'k', 'half') "+endlessScript, "0")
+	n.awaitWritingScript()
+	tc.admin(0).send("SHUTDOWN")
+	n.awaitHeldScripts(0)
+	held.send("EVAL", "return redis.call('incr', 'n')", "0")
+	n.awaitHeldScripts(1)
+	admin.talk("SCRIPT KILL", "OK")
+	held.talk("", errStopping)
+	held.nc.Close()
+	first.nc.Close()
+	n.awaitExit()
+}
+
 // The shutdown ends scripts after a second, unless they have written.
 func checkShutdownEndsTenantScript(tc *tenantCluster) {
 	n := tc.nodes[0]
