@@ -130,7 +130,7 @@ func TestRestoreTurnsOnSharedCompressionFirst(t *testing.T) {
 	succeed(t, "configure", source.addr(), "--yes", "value-compression no")
 	dir = t.TempDir()
 	succeed(t, "backup", source.addr(), "--to", dir)
-	got := run(t, "restore", target.addr(), "--from", dir, "--replace", "--yes")
+	got := run(t, "restore", target.addr(), "--from", dir, "--replace", "--shared", "--yes")
 	require.Regexp(t, "with the source's value-compression no.*--no-settings", got.err)
 	require.Contains(t, target.do(target.servers[0], "CONFIG", "GET", "value-compression").String(), "yes")
 }
