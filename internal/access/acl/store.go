@@ -124,8 +124,8 @@ func (s *Store) RewriteConfig() error {
 	err := s.cfg.Rewrite()
 	if err == nil && s.file == "" {
 		s.Users.noteSaved(s.rewritten)
-		s.saved.Store(new(s.rulesOf(s.rewritten, *s.requirepass.Load())))
 	}
+	s.Unsaved() // This notes which users are saved now. The command line overrides the file.
 	return err
 }
 

@@ -6,19 +6,22 @@ import (
 	"slices"
 
 	"clusternode/internal/command/core"
+	"clusternode/internal/encoding/aclline"
 )
 
-// userRules has the line of ACL LIST for each user name.
+// userRules has the rules of each user name, in a canonical order.
 type userRules map[string]string
 
-// rulesOf leaves out a default user that only has requirepass, because that is saved as a directive.
+func canonicalRules(u *User) string {
+	_, rules, _ := aclline.Parse(u.String())
+	return rules.Canonical()
+}
+
+// rulesOf includes the default user, which has requirepass unless it is among the users.
 func (s *Store) rulesOf(users []*User, requirepass string) userRules {
-	rules := userRules{}
+	rules := userRules{core.DefaultUser: canonicalRules(DefaultUser(s.Users.Options(), requirepass))}
 	for _, u := range users {
-		rules[u.Name()] = u.String()
-	}
-	if rules[core.DefaultUser] == DefaultUser(s.Users.Options(), requirepass).String() {
-		delete(rules, core.DefaultUser)
+		rules[u.Name()] = canonicalRules(u)
 	}
 	return rules
 }
@@ -26,8 +29,8 @@ func (s *Store) rulesOf(users []*User, requirepass string) userRules {
 // Unsaved returns the sorted names of the local users that clients have created, changed or deleted, and that a restart
 // would change again. It reads the files if there is any change.
 func (s *Store) Unsaved() (names []string) {
-	known := s.saved.Load()
-	current, saved := s.rulesOf(s.Users.LocalUsers(), *s.requirepass.Load()), maps.Clone(*known)
+	known, requirepass := s.saved.Load(), *s.requirepass.Load()
+	current, saved := s.rulesOf(s.Users.LocalUsers(), requirepass), maps.Clone(*known)
 	all := maps.Clone(saved)
 	maps.Copy(all, current)
 	maps.DeleteFunc(all, func(name, _ string) bool {
@@ -36,9 +39,11 @@ func (s *Store) Unsaved() (names []string) {
 	if len(all) == 0 {
 		return nil
 	}
-	next, err := s.reread()
+	users, nextPassword, err := s.reread()
+	// An unsaved requirepass is listed as a directive. The default user is listed if saving that would not be enough.
+	next, withPassword := s.rulesOf(users, nextPassword), s.rulesOf(users, requirepass)
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if err == nil && next[name] == current[name] {
+		if err == nil && (next[name] == current[name] || withPassword[name] == current[name]) {
 			saved[name] = current[name] // A later edit of the file must not look like a change by a client.
 		} else {
 			names = append(names, name)
@@ -48,25 +53,20 @@ func (s *Store) Unsaved() (names []string) {
 	return names
 }
 
-// reread returns the users that the node would have after a restart.
-func (s *Store) reread() (userRules, error) {
+// reread returns the users and the requirepass that the files and the command line would give after a restart.
+func (s *Store) reread() (users []*User, requirepass string, err error) {
 	cfg, err := s.cfg.Reread()
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	users, err := s.declaredIn(cfg)
+	users, err = s.declaredIn(cfg)
 	if s.file != "" {
 		var content []byte
 		if content, err = os.ReadFile(s.file); err == nil {
 			users, err = ParseFile(s.Users.Options(), s.file, content)
 		}
 	}
-	rules := s.rulesOf(users, cfg.String("requirepass"))
-	// The files may spell out the default user that the running node has from requirepass.
-	if rules[core.DefaultUser] == DefaultUser(s.Users.Options(), *s.requirepass.Load()).String() {
-		delete(rules, core.DefaultUser)
-	}
-	return rules, err
+	return users, cfg.String("requirepass"), err
 }
 
 // belongsToCluster reports whether the shared state decides about a name, whatever the files say.

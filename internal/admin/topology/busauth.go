@@ -34,7 +34,7 @@ func (s *Access) busWarnings(v *View, users map[*Node]userSet) []Problem {
 // needsPassword reports whether a node refuses clients that do not authenticate. users is nil if the node did not list them.
 func (s *Access) needsPassword(n *Node, users userSet) bool {
 	if users != nil {
-		return !users["default"].open()
+		return !users["default"].Open()
 	}
 	if s.Who.Password == "" {
 		return false

@@ -20,7 +20,7 @@ func (before Volatile) LostIn(n *Node) (lost []string) {
 			all := maps.Clone(now)
 			maps.Copy(all, before.users)
 			for _, name := range slices.Sorted(maps.Keys(all)) {
-				if before.users[name].canonical() != now[name].canonical() {
+				if before.users[name].Canonical() != now[name].Canonical() {
 					lost = append(lost, fmt.Sprintf("the state of user %q", name))
 				}
 			}

@@ -8,88 +8,13 @@ import (
 	"sync"
 
 	"clusternode/internal/admin/client"
+	"clusternode/internal/encoding/aclline"
 )
 
 // Every node needs its own copy of an ACL user that is not shared. Rules contain password hashes and are never printed.
 
-// The parts of a user that are compared and reported by name.
-const (
-	partFlags     = "flags"
-	partPasswords = "passwords"
-	partKeys      = "key patterns"
-	partChannels  = "channel patterns"
-	partCommands  = "command rules"
-	partSelectors = "selectors"
-)
-
-var userParts = []string{partFlags, partPasswords, partKeys, partChannels, partCommands, partSelectors}
-
-// aclUser holds the rules of each part in a canonical order.
-type aclUser map[string][]string
-
 // userSet maps user names to their rules.
-type userSet map[string]aclUser
-
-// parseUser reads a line of ACL LIST.
-func parseUser(line string) (name string, user aclUser, ok bool) {
-	rest, ok := strings.CutPrefix(line, "user ")
-	name, rest, _ = strings.Cut(rest, " ")
-	// Patterns can contain parentheses but no spaces, so only a selector starts with this.
-	sections := strings.Split(rest, " (")
-	user = parseRules(sections[0])
-	for _, selector := range sections[1:] {
-		user[partSelectors] = append(user[partSelectors], parseRules(strings.TrimSuffix(selector, ")")).canonical())
-	}
-	slices.Sort(user[partSelectors])
-	return name, user, ok && name != ""
-}
-
-// parseRules sorts rules into parts, and orders those whose order has no effect.
-func parseRules(text string) aclUser {
-	user := aclUser{}
-	for rule := range strings.SplitSeq(text, " ") {
-		part := partFlags
-		switch {
-		case rule == "", rule == "sanitize-payload", rule == "resetchannels", rule == "alldbs":
-			continue // defaults that only some versions print
-		case rule == "nopass", rule[0] == '#':
-			part = partPasswords
-		case rule[0] == '~', rule[0] == '%':
-			part = partKeys
-		case rule[0] == '&':
-			part = partChannels
-		case rule[0] == '+', rule[0] == '-':
-			part = partCommands
-		}
-		user[part] = append(user[part], rule)
-	}
-	for part, rules := range user {
-		for len(rules) > 0 {
-			n := len(rules)
-			if part == partCommands { // Only neighbours with the same sign can change places.
-				if other := slices.IndexFunc(rules, func(r string) bool { return r[0] != rules[0][0] }); other > 0 {
-					n = other
-				}
-			}
-			slices.Sort(rules[:n])
-			rules = rules[n:]
-		}
-	}
-	return user
-}
-
-func (u aclUser) canonical() string {
-	var rules []string
-	for _, part := range userParts {
-		rules = append(rules, u[part]...)
-	}
-	return strings.Join(rules, " ")
-}
-
-// open reports whether the user can connect without a password.
-func (u aclUser) open() bool {
-	return slices.Contains(u[partFlags], "on") && slices.Contains(u[partPasswords], "nopass")
-}
+type userSet map[string]aclline.User
 
 func (n *Node) users() (userSet, error) {
 	list, err := n.Conn.Do("ACL", "LIST")
@@ -98,7 +23,7 @@ func (n *Node) users() (userSet, error) {
 	}
 	set := userSet{}
 	for _, line := range list.Elems {
-		if name, user, ok := parseUser(line.Str); ok {
+		if name, user, ok := aclline.Parse(line.Str); ok {
 			set[name] = user
 		}
 	}
@@ -160,12 +85,12 @@ func (v *View) userProblems(sets map[*Node]userSet) []Problem {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		groups := DescribeVersions(listed, func(n *Node) (string, bool) {
 			user, ok := sets[n][name]
-			return user.canonical(), ok
+			return user.Canonical(), ok
 		})
 		if len(groups) < 2 {
 			continue
 		}
-		parts := slices.DeleteFunc(slices.Clone(userParts), func(part string) bool {
+		parts := slices.DeleteFunc(slices.Clone(aclline.Parts), func(part string) bool {
 			return !slices.ContainsFunc(listed, func(n *Node) bool {
 				user, ok := sets[n][name]
 				return ok && !slices.Equal(user[part], all[name][part])

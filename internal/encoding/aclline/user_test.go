@@ -1,4 +1,4 @@
-package topology
+package aclline
 
 import (
 	"testing"
@@ -10,8 +10,8 @@ import (
 func FuzzParseUser(f *testing.F) {
 	f.Add("user app on #aa ~b ~a &c -@all +set +get (~c) +get)")
 	f.Fuzz(func(t *testing.T, line string) {
-		_, user, _ := parseUser(line)
+		_, user, _ := Parse(line)
 		delete(user, partSelectors)
-		require.Equal(t, user.canonical(), parseRules(user.canonical()).canonical())
+		require.Equal(t, user.Canonical(), parseRules(user.Canonical()).Canonical())
 	})
 }
