@@ -107,6 +107,19 @@ func TestSyncFailsIfAClientWritesToTheTarget(t *testing.T) {
 	}
 }
 
+func TestImportWatchSeesDeletionsWithoutKeys(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	for deletion, n := range map[string]*testserver.Server{
+		"CLUSTER FLUSHSLOT 3300":                       testserver.StartCluster(t, ourBinary(t), 1)[0],
+		"FT.CREATE i SCHEMA a TEXT; FT.DROPINDEX i DD": testserver.Start(t, ourBinary(t), testserver.Options{}),
+	} {
+		require.Empty(t, doAll(t, n, "HSET b a x; CLIENT IMPORT-WATCH id ON").Str)
+		doAll(t, n, deletion)
+		require.Contains(t, doAll(t, n, "CLIENT IMPORT-WATCH id ON").Str, "a deletion of keys by client", deletion)
+	}
+}
+
 func TestCheckExplainsTheRefusal(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()

@@ -211,6 +211,7 @@ func (n *Node) deleteLocked(x *core.Ctx, del *core.Spec, k *core.Key) (paused bo
 	}
 	k.Part = x.KS.Part(k.DB, k.Slot)
 	x.PropagateNothing()
+	x.Env.ImportWatches.NoteDeletion(x.C, k.DB)
 	x.RemoveMigrated(k)
 	return false, nil
 }

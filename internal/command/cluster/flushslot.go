@@ -37,7 +37,10 @@ func clusterFlushSlot(c *core.Ctx) {
 	}
 	var set slots.Set
 	set.Add(slot)
-	deleteSlots(c, &set, async, func(k *core.Key) bool { return core.DeleteKey(c, k) })
+	deleteSlots(c, &set, async, func(k *core.Key) bool {
+		c.Env.ImportWatches.NoteDeletion(c.C, k.DB)
+		return core.DeleteKey(c, k)
+	})
 	c.W.OK()
 }
 

@@ -69,13 +69,26 @@ func (ws *ImportWatches) Any() bool { return ws.waiting.Load() != nil }
 
 // Note is told of a command that has changed data.
 func (ws *ImportWatches) Note(c *Client, spec *Spec, args [][]byte, hasKeys bool) {
+	if spec.Is(Write) {
+		ws.note(c, strings.ToUpper(spec.Name), func(w *importWatch) bool {
+			return w.concerns(c.DB, spec.Name, args, hasKeys)
+		})
+	}
+}
+
+// NoteDeletion is told of a deleted key that the command does not name, such as a key of a slot or of an index.
+func (ws *ImportWatches) NoteDeletion(c *Client, db int) {
+	ws.note(c, "a deletion of keys", func(w *importWatch) bool { return w.has(db) })
+}
+
+func (ws *ImportWatches) note(c *Client, what string, concerns func(*importWatch) bool) {
 	waiting := ws.waiting.Load()
-	if waiting == nil || !spec.Is(Write) || c.Has(ClientImportWatch|ClientPrimary|ClientImports) {
+	if waiting == nil || c.Has(ClientImportWatch|ClientPrimary|ClientImports) {
 		return
 	}
 	for _, w := range *waiting {
-		if w.concerns(c.DB, spec.Name, args, hasKeys) {
-			ws.record(w, fmt.Sprintf("%s by client %d", strings.ToUpper(spec.Name), c.ID))
+		if concerns(w) {
+			ws.record(w, fmt.Sprintf("%s by client %d", what, c.ID))
 		}
 	}
 }
