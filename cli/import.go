@@ -82,7 +82,8 @@ func runImport(s *session) (any, error) {
 	s.out.okf("%s imported.", errtext.Count(result.Keys, "key"))
 	result.ImportedIndexes, err = importIndexes(im, s.out)
 	if result.Skipped > 0 {
-		err = errors.Join(fmt.Errorf("skipped %s outside database 0", errtext.Count(result.Skipped, "key")), err)
+		skipped := errtext.Count(result.Skipped, "key") + " outside database 0, in databases that the cluster lacks"
+		err = errors.Join(fmt.Errorf("skipped %s", skipped), err)
 	}
 	return result, err
 }
