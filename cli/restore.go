@@ -35,8 +35,8 @@ library with different code.
 
 A new cluster also gets the source's shared settings, users and tenants. It
 needs fixed voters and an authenticated bus for that. Without --replace, nothing
-is changed if it has one of them with another value. A cluster that has keys or
-is the source itself gets them only with --shared.
+is changed if it has one of them with another value. A cluster that has keys,
+shared users or tenants, or is the source itself, gets them only with --shared.
 
 Tenants are matched by identity, and missing ones are created with the shared
 state. --tenant restores one, also if it was removed, and changes no other. It

@@ -101,6 +101,19 @@ func TestToolsWithSharing(t *testing.T) {
 	awaitReply(t, g.nodes[:3], "FUNCTION LIST", "two")
 }
 
+func TestSecondRestoreRevivesNoUser(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	source, target, dir := threeVoters(t, bothSharing...), threeVoters(t, bothSharing...), t.TempDir()
+	doAll(t, awaitWrite(t, source.nodes...), "ACL SETUSER app on >leaked +ping")
+	source.must("backup $0 --to " + dir)
+	target.must("restore $0 --from " + dir)
+	primary := awaitWrite(t, target.nodes...)
+	require.Equal(t, "1", doAll(t, primary, "FLUSHALL; ACL DELUSER app").Str)
+	require.Contains(t, target.must("restore $0 --from "+dir), "The target is in use")
+	require.NotContains(t, doAll(t, primary, "ACL USERS").String(), "app")
+}
+
 func TestBackupCarriesSharedState(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()

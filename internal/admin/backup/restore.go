@@ -270,12 +270,12 @@ func (s *restoreRun) restoreFiles(dumps []dump, files int) (_ *RestoreResult, er
 const sharedKept = "The target is in use, so its users, tenants and settings stay as they are. " +
 	"To restore them too, use --shared."
 
-// targetInUse reports whether the target has keys, or is the cluster of the backup, even after FLUSHALL. Its users and
-// tenants may then have been deleted on purpose.
+// targetInUse reports whether the target has been used, or is the cluster of the backup, even after FLUSHALL. Its users
+// and tenants may then have been deleted on purpose.
 func (s *restoreRun) targetInUse() (bool, error) {
 	target, err := s.inspectTarget()
-	if err != nil || target.hasKeys {
-		return target.hasKeys, err
+	if err != nil || target.used {
+		return target.used, err
 	}
 	files, dir := vfs.FS(vfs.OS), s.From
 	if s.Stored != nil {
@@ -288,11 +288,7 @@ func (s *restoreRun) targetInUse() (bool, error) {
 	isMember := func(saved topology.NodeReport) bool {
 		return slices.ContainsFunc(s.target.view.Nodes, func(n *topology.Node) bool { return n.ID == saved.ID })
 	}
-	isTenant := func(saved topology.TenantRef) bool { // All nodes may have been replaced since.
-		_, same := target.tenants.WithID(saved.ID)
-		return same
-	}
-	return slices.ContainsFunc(index.Nodes, isMember) || slices.ContainsFunc(index.Tenants, isTenant), nil
+	return slices.ContainsFunc(index.Nodes, isMember), nil
 }
 
 // restore loads RDB files and a shared state, which may be nil. files is the number of the user's files that they stand for.

@@ -14,7 +14,7 @@ import (
 // targetFacts decide what is restored.
 type targetFacts struct {
 	pinning  slots.Pinning
-	hasKeys  bool
+	used     bool     // it has keys, or has had shared users or tenants
 	lineages []string // to which its primaries write
 	tenants  topology.TenantRefs
 }
@@ -26,8 +26,13 @@ func (s *restoreRun) inspectTarget() (t targetFacts, err error) {
 	v := s.target.view
 	for _, n := range v.Primaries() {
 		info, err := n.Conn.Text("INFO", "everything")
-		t.hasKeys = t.hasKeys || n.Keys > 0 || err != nil // Without INFO, it is not known to be new.
+		t.used = t.used || n.Keys > 0 || err != nil // Without INFO, it is not known to be new.
 		t.lineages = append(t.lineages, client.InfoField(info, "archive_lineage"))
+	}
+	if decides := !s.Shared && !s.NoShared && !s.partial(); decides && !t.used {
+		if t.used, err = hasHadUsers(v); err != nil {
+			return t, err
+		}
 	}
 	if t.tenants, err = v.TenantRefs(); err != nil {
 		return t, err
@@ -56,7 +61,7 @@ func (s *restoreRun) needs(t targetFacts, l *catalog.Lineage) (set *slots.Set, s
 	if l.Standalone || set.Empty() { // There, a key may get its value from any slot.
 		set = slots.Full()
 	}
-	inUse := t.hasKeys || slices.Contains(t.lineages, l.ID)
+	inUse := t.used || slices.Contains(t.lineages, l.ID)
 	return set, !s.NoShared && !s.partial() && (s.Shared || !inUse)
 }
 

@@ -22,6 +22,22 @@ import (
 //  2. Libraries are loaded like those of the RDB files.
 //  3. Settings and users follow the keys, because they can take permissions from this tool or limit its commands.
 
+// restoredMark is a reserved name that no user can have. It shows that a cluster has got users from a restore, also
+// after all of them have been deleted.
+var restoredMark = sharedstate.Change{Kind: sharedstate.Reserved, Name: "restored users"}
+
+// hasHadUsers reports whether the target's shared state shows any trace of a user or a tenant.
+func hasHadUsers(v *topology.View) (bool, error) {
+	if v.Shared().Version == 0 {
+		return false, nil
+	}
+	s, err := dumpShared(v.SharingNode())
+	if err != nil {
+		return false, withoutShared(err)
+	}
+	return s.UsesTenants() || s.Len(sharedstate.User)+s.Len(sharedstate.Adopted)+s.Len(sharedstate.Reserved) > 0, nil
+}
+
 // sharedRestore restores the shared state of a backup through one node.
 type sharedRestore struct {
 	*restoreRun
@@ -90,7 +106,8 @@ func portable(s *sharedstate.State, noSettings bool) (*sharedstate.State, error)
 		return nil, nil
 	}
 	for _, c := range sharedstate.Diff(s, nil) {
-		if catalog.Concerns(c) || c.Kind == sharedstate.Search { // The target gives tenants its own numbers.
+		isMark := c.Kind == restoredMark.Kind && c.Name == restoredMark.Name
+		if catalog.Concerns(c) || c.Kind == sharedstate.Search || isMark { // The target gives tenants its own numbers.
 			changes = append(changes, c)
 		}
 	}
@@ -248,6 +265,9 @@ func (r *sharedRestore) finish() (leftOut []string, err error) {
 	}
 	if len(changes) == 0 || r.DryRun {
 		return leftOut, nil
+	}
+	if slices.ContainsFunc(changes, func(c sharedstate.Change) bool { return c.Kind == sharedstate.User }) {
+		changes = append(changes, restoredMark)
 	}
 	merged, err := current.With(changes...)
 	if err == nil {
