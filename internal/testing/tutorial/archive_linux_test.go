@@ -60,7 +60,7 @@ func TestArchiveRestore(t *testing.T) {
 	flushes := flushTime.FindAllStringSubmatch(p.run(flushall, 0), -1)
 	require.Len(t, flushes, 3)
 	p.values["TIME"] = flushes[0][1]
-	require.Contains(t, p.run(flushall, 3), "settings and users stay", "the cluster is empty, but not new")
+	require.Contains(t, p.run(flushall, 3), "tenants and settings stay", "the cluster is empty, but not new")
 	p.onKeys("DEL key%d")
 	p.onKeys("SET later%d 1")
 	p.run(flushall, 2)
