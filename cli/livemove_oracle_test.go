@@ -136,7 +136,8 @@ func mixedWrite(t *testing.T, c *routedClient, key, operation string) bool {
 		if err != nil {
 			return false
 		}
-		if code, _, _ := strings.Cut(v.Str, " "); v.IsError() && code != "BUSYGROUP" {
+		cause := strings.TrimPrefix(v.Str, "EXECABORT Transaction discarded because of: ") // if only EXEC is refused
+		if code, _, _ := strings.Cut(cause, " "); v.IsError() && code != "BUSYGROUP" {
 			if code != "CLUSTERDOWN" && code != "MOVED" && code != "NOREPLICAS" {
 				t.Errorf("%q: %s", args, v.Str)
 			}
