@@ -89,7 +89,7 @@ func (p *Part) WarmEntry(hash uint64) {
 	}
 	if r := v.bucket(v.s.home(prefixOf(hash))).likely(hash); r != 0 {
 		entry := p.arena.At(r)
-		prefetch.Lines(entry, unsafe.Add(entry, 64))
+		prefetch.Offsets(entry, 0, 64)
 	} else {
 		p.warmBeyondHome(hash)
 	}
@@ -127,7 +127,7 @@ func (p *Part) warmSlice(prefix uint64, count int) {
 		b := v.bucket(i)
 		for m := b.occupied(); m != 0; m &= m - 1 {
 			entry := p.arena.At(b.refs[bits.TrailingZeros32(m)])
-			prefetch.Lines(entry, unsafe.Add(entry, 64))
+			prefetch.Offsets(entry, 0, 64)
 		}
 	}
 }

@@ -59,6 +59,6 @@ func (l *Lookups) Flush() {
 		at[i] = p.arena.At(refs[i])
 	}
 	for _, entry := range at[:found] {
-		prefetch.Lines(entry, unsafe.Add(entry, 64))
+		prefetch.Offsets(entry, 0, 64)
 	}
 }

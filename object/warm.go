@@ -136,8 +136,8 @@ func (w *warmPath) fetchCell() {
 	l := leaf{w.node}
 	w.at = l.belowHash(uint32(w.h)&^longBit, w.at)
 	if w.at < l.len() {
-		cell := unsafe.Add(l.p, setShape.begin(l, w.at))
-		prefetch.Lines(cell, unsafe.Add(cell, 63))
+		cell := setShape.begin(l, w.at)
+		prefetch.Offsets(l.p, cell, cell+63)
 	}
 }
 

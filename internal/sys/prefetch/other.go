@@ -9,3 +9,6 @@ func Line(unsafe.Pointer) {}
 
 // Lines does nothing here.
 func Lines(_, _ unsafe.Pointer) {}
+
+// Offsets does nothing here.
+func Offsets(_ unsafe.Pointer, _, _ int) {}

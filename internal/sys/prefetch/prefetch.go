@@ -13,3 +13,8 @@ func Line(p unsafe.Pointer)
 //
 //go:noescape
 func Lines(p, q unsafe.Pointer)
+
+// Offsets is Lines for two offsets from p. They may be beyond p's allocation, where Go allows no pointer.
+//
+//go:noescape
+func Offsets(p unsafe.Pointer, a, b int)
