@@ -37,7 +37,7 @@ func TestPodsTenants(t *testing.T) {
 	r.helm(t, "rollback", "1")
 	require.Contains(t, url(), ":a%20new%2Fpassword@")
 
-	r.upgrade(t, "tenants.jobs=null")
+	r.helm(t, "upgrade", r.chart, "--reset-then-reuse-values", "--wait", "--set", "tenants.jobs=null")
 	require.Contains(t, r.ask(t, 0, "INFO", "tenants"), ",passwords=0,")
 	r.upgrade(t, "tenants.jobs.maxmemory=20mb")
 	require.Equal(t, "v", do("GET", "k"))
