@@ -183,7 +183,9 @@ func TestEvictionRanksTenantsByCompressedSize(t *testing.T) {
 
 func TestDataThatFitsOnlyCompressedSurvives(t *testing.T) {
 	testrun.Tier2(t)
-	t.Parallel()
+	if !testing.Short() { // with the race detector, compressing a snapshot needs the CPUs to itself
+		t.Parallel()
+	}
 	primary := startNode(t, false, compressing("--appendonly", "yes", "--auto-aof-rewrite-percentage", "0")...)
 	port := primary.openPort("port")
 	follow := func() *testClient {
