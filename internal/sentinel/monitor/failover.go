@@ -4,7 +4,7 @@ type failoverKind uint8
 
 const (
 	automatic   failoverKind = iota
-	forced                   // SENTINEL FAILOVER: no election
+	forced                   // SENTINEL FAILOVER: no election, and a handover only if that works
 	coordinated              // SENTINEL FAILOVER COORDINATED: the primary hands over its role
 )
 
@@ -31,7 +31,8 @@ type failover struct {
 	stateSince Millis
 	promoted   *instance
 	selected   report // of the promoted replica, when it was selected
-	abortSent  bool   // FAILOVER ABORT, in a coordinated failover
+	handover   bool   // the primary was sent FAILOVER, see coordinated.go
+	abortSent  bool   // FAILOVER ABORT, in a handover
 	demoted    bool   // the old primary was told to replicate the new one
 }
 
@@ -84,7 +85,7 @@ func (m *Machine) stepFailover(g *group) {
 	case selecting:
 		m.stepSelection(g)
 	case promoting:
-		if f.kind == coordinated {
+		if f.handover {
 			m.stepHandover(g)
 		} else {
 			m.stepPromotion(g)
@@ -131,7 +132,7 @@ func (m *Machine) announcePromotion(g *group) {
 	m.event(Warning, "+failover-state-reconf-slaves", g.primary)
 	m.runReconfigScript(g, "leader", g.primary.addr, f.promoted.addr)
 	// Every write that the old primary still accepts will be lost, so it does not wait for its turn.
-	if f.kind != coordinated && !g.primary.sdown() {
+	if !f.handover && !g.primary.sdown() {
 		m.demote(g.primary)
 	}
 	for in := range g.instances {

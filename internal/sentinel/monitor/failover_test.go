@@ -223,11 +223,35 @@ func TestForcedFailoverDemotesThePrimaryAtOnce(t *testing.T) {
 	require.False(t, w.nodes[0].isPrimary())
 }
 
-func TestCoordinatedFailoverHasOneWritablePrimary(t *testing.T) {
-	for seed := range uint64(10) {
+func TestForcedFailoverGoesOnWithoutAHandover(t *testing.T) {
+	for why, fault := range map[string]func(w *world){
+		"has refused FAILOVER":   func(w *world) { w.nodes[0].disabled = "FAILOVER" },
+		"did not finish in time": func(w *world) { w.nodes[1].lagging = true; w.run(200) },
+		"does not respond":       func(w *world) { w.nodes[0].kill(); w.run(200) },
+	} {
+		t.Run(why, func(t *testing.T) {
+			w := deploy(t, 1, deployment{groups: 1, nodes: 2, sentinels: 3, quorum: 2})
+			w.manual = true
+			fault(w)
+			require.Equal(t, "OK", w.sentinels[0].command("failover", "g0").Str)
+			require.True(t, w.runUntil(4000, w.switched(0, w.nodes[0])))
+			require.True(t, w.nodes[1].writable())
+			require.Contains(t, strings.Join(w.events(""), "\n"), why)
+		})
+	}
+}
+
+func TestPlannedFailoverHasOneWritablePrimary(t *testing.T) {
+	for seed := range uint64(20) {
 		w := deploy(t, seed, threeHosts)
-		old := w.nodes[0]
-		require.Equal(t, "OK", w.sentinels[0].command("failover", "g0", "coordinated").Str)
+		old, command := w.nodes[0], []string{"failover", "g0", "coordinated"}
+		w.manual = seed%2 == 1
+		if w.manual { // it needs no quorum
+			command = command[:2]
+			w.sentinels[1].kill()
+			w.sentinels[2].kill()
+		}
+		require.Equal(t, "OK", w.sentinels[0].command(command...).Str)
 		w.runUntil(3000, func() bool {
 			for _, n := range w.nodes[1:] {
 				require.False(t, n.writable() && (old.writable() || n.offset < old.offset))

@@ -27,9 +27,13 @@ func (m *Machine) eligible(r *instance, kind failoverKind) bool {
 	case sameServer(r, g.primary) && !g.primary.sdown():
 		return false
 	case kind == coordinated:
-		return r.report.role == roleReplica && r.report.linkUp && m.same(r.report.source, g.primary.addr)
+		return m.replicatesPrimary(r)
 	}
 	return true
+}
+
+func (m *Machine) replicatesPrimary(r *instance) bool {
+	return r.report.role == roleReplica && r.report.linkUp && m.same(r.report.source, r.group.primary.addr)
 }
 
 // offsetOf is how much of the primary's replication stream an instance has.
@@ -91,13 +95,21 @@ func (m *Machine) stepSelection(g *group) {
 	f.selected = f.promoted.report
 	m.event(Warning, "+selected-slave", f.promoted)
 	m.enter(g, promoting)
-	if f.kind == coordinated {
+	m.event(Notice, "+failover-state-send-slaveof-noone", f.promoted)
+	switch obstacle := m.handoverObstacle(g); {
+	case f.kind == automatic:
+		m.requestPromotion(g)
+	case f.kind == coordinated || obstacle == "":
 		m.requestHandover(g)
-	} else {
-		m.event(Notice, "+failover-state-send-slaveof-noone", f.promoted)
-		if !f.selected.loading {
-			m.reconfigure(f.promoted, "SLAVEOF", "NO", "ONE")
-		}
+	default:
+		m.promoteWithoutHandover(g, obstacle)
 	}
 	m.event(Notice, "+failover-state-wait-promotion", f.promoted)
+}
+
+// requestPromotion leaves a replica that is loading or disconnected to stepPromotion.
+func (m *Machine) requestPromotion(g *group) {
+	if f := &g.failover; !f.promoted.report.loading && f.promoted.link.commands.up() && !f.targetRestarted() {
+		m.reconfigure(f.promoted, "SLAVEOF", "NO", "ONE")
+	}
 }
