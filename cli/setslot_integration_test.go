@@ -12,11 +12,13 @@ import (
 	"clusternode/internal/testing/testserver"
 )
 
-func TestSetSlotInSyncMode(t *testing.T) {
+// In sync mode, a slot with keys that redis-cli would leave behind migrates atomically.
+func TestSetSlotWithKeysOutsideDatabase0(t *testing.T) {
 	p := newPatient(t)
-	p.form(2, 0, patientBus+" --cluster-durability sync")
-	p.do(1, "SET a old")
-	p.refused("reshard $0 --from $0 --to $1 --slots 5 --key-by-key --yes", "cluster-durability sync, so its slots")
+	p.form(2, 0, patientBus+" --cluster-durability sync --cluster-databases 2")
+	p.do(1, "SET a old; SELECT 1; SET a other")
+	p.must("reshard $0 --from $0 --to $1 --slots 5 --key-by-key --yes")
+	p.do(0, "CLUSTER SETSLOT 15495 IMPORTING "+p.id(1))
 
 	migrating := "CLUSTER SETSLOT 15495 MIGRATING " + p.id(0)
 	p.do(0, "CONFIG SET requirepass secret; AUTH secret")
@@ -25,6 +27,8 @@ func TestSetSlotInSyncMode(t *testing.T) {
 
 	p.do(1, "CONFIG SET masterauth secret; "+migrating+" TIMEOUT 100")
 	require.Equal(t, "old", p.do(0, "AUTH secret; GET a"))
+	require.Equal(t, "other", p.do(0, "AUTH secret; SELECT 1; GET a"))
+	require.NotContains(t, p.do(0, "AUTH secret; CLUSTER NODES"), "-<-")
 	p.rejects(1, migrating, "not the owner")
 }
 
@@ -37,7 +41,10 @@ func TestSetSlotWaitsForTheTargetToBecomeSynchronous(t *testing.T) {
 		_, _ = p.nodes[0].Do("CONFIG", "SET", "cluster-durability", "sync") // the migration fails without it
 	})
 	defer timer.Stop()
+	p.do(0, "CLUSTER SETSLOT 15495 IMPORTING "+p.id(1))
+	require.Contains(t, p.do(0, "INFO replication"), "cluster_durability:sync")
 	p.do(1, "CLUSTER SETSLOT 15495 MIGRATING "+p.id(0))
+	p.must("fix $0 --yes")
 	require.Equal(t, "old", values(t, p.nodes[0], "a"))
 }
 
@@ -49,8 +56,9 @@ func TestDrainedSourceListsKeysAfterItsNextSetSlot(t *testing.T) {
 // finishDrain sends the last commands of redis-cli to a source that has become a replica, once its INFO has a state.
 func finishDrain(t *testing.T, delay, state string) {
 	p := newPatient(t)
-	p.form(2, 0, patientBus+" --cluster-durability sync --repl-diskless-sync-delay 0")
+	p.form(2, 0, patientBus+" --cluster-durability sync --repl-diskless-sync-delay 0 --cluster-databases 2")
 	p.do(1, "SET a old; CONFIG SET cluster-allow-replica-migration yes")
+	p.do(1, "SELECT 1; SET k10322 other") // so that its slot, 16383, migrates atomically
 	p.must("reshard $0 --from $1 --to $0 --slots 8191 --yes")
 	c, err := p.nodes[1].Dial()
 	require.NoError(t, err)

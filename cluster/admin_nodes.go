@@ -122,7 +122,7 @@ func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
 	if m.doc.group().has(m.self.id) && !m.members[m.self.id].Forgotten {
 		return errResetVoter
 	}
-	if err := m.sync.leaveSet(); err != nil {
+	if err := m.sync.leaveSet(empty); err != nil {
 		return err
 	}
 	belonged := m.assigned > 0 || m.pilot.isDismissed()

@@ -130,7 +130,7 @@ func (c *Config) checkNoArchive() error {
 // key by key. IMPORTING then has nothing to prepare. If it reports false, SetSlotMigrating or SetSlotImporting decides.
 // One of from and to is this node. keys counts the slot's keys here, and tenant says that a tenant is pinned to it.
 //
-// Both sides must reach the same result, so a reason counts only if the other side knows it too.
+// The source decides. A target reports true only for the reasons that the source knows too, and accepts either kind.
 func (m *Machine) MigratesAtomically(s slots.Slot, from, to string, keys int, tenant bool) bool {
 	source, target := m.nodes[from], m.nodes[to]
 	if source == nil || target == nil || source == target || m.bound[s] != source {
@@ -146,8 +146,19 @@ func (m *Machine) MigratesAtomically(s slots.Slot, from, to string, keys int, te
 		return false
 	}
 	archiving := (source.rec.Capabilities | target.rec.Capabilities).Has(capArchiving)
-	refusal := cmp.Or(m.cfg.checkUnpinned(s), m.sync.checkKeyByKey(source), m.sync.checkKeyByKey(target))
-	return tenant || archiving || refusal != nil
+	refusal := cmp.Or(m.cfg.checkUnpinned(s), m.sync.checkKeyByKey(source, target))
+	return tenant || archiving || refusal != nil || source == m.self && m.prefersAtomic(s, target)
+}
+
+// prefersAtomic reports whether a slot of this node could migrate key by key, but not as safely.
+func (m *Machine) prefersAtomic(s slots.Slot, target *node) bool {
+	synchronous := m.self.rec.sync.binds() || target.rec.sync.binds()
+	if !synchronous || len(m.migrating)+len(m.importing) > 0 { // an atomic migration would be refused
+		return false
+	}
+	// Only a primary with slots can be replaced, so its replicas would not keep the imported keys available.
+	firstSlot := !target.owner() && (m.hasReplica(target) || m.hasReplica(m.self))
+	return firstSlot || m.hasLeftovers(s)
 }
 
 // SetSlotMigrating marks a slot of this node as going to another primary.
@@ -164,10 +175,10 @@ func (m *Machine) SetSlotMigrating(now time.Duration, s slots.Slot, id string) e
 		err = m.migration.movesAtOnce(s)
 	}
 	if err == nil {
-		err = m.sync.checkKeyByKey(n)
+		err = m.sync.checkKeyByKey(m.self, n)
 	}
 	if err == nil && m.migrating[s] != n { // a migration that has begun may be resumed
-		err = m.checkDatabases(m.self, n)
+		err = cmp.Or(m.checkDatabases(m.self, n), m.sync.checkSyncTarget(m.self, n), m.sync.checkOpening())
 	}
 	if err == nil && m.migrating[s] == nil {
 		err = m.cfg.checkNoArchive()
@@ -198,14 +209,17 @@ func (m *Machine) SetSlotImporting(now time.Duration, s slots.Slot, id string, k
 		err = cmp.Or(checkNoWitness(m.self), m.migration.movesAtOnce(s))
 	}
 	if err == nil {
-		err = m.sync.checkKeyByKey(n)
+		err = m.sync.checkKeyByKey(n, m.self)
 	}
 	// A node needs this state to send stray keys to their owner, for which they are ordinary writes.
 	if err == nil && m.importing[s] == nil && keys == 0 {
-		err = m.cfg.checkNoArchive()
+		err = cmp.Or(m.cfg.checkNoArchive(), m.sync.checkSyncTarget(n, m.self), m.sync.checkOpening())
 	}
 	if err != nil {
 		return err
+	}
+	if m.migrating[s] != nil && m.mayReturn(s) {
+		return ErrOwnerUnconfirmed
 	}
 	if m.doomed.Has(s) && keys > 0 {
 		return ErrSlotDoomed
@@ -235,18 +249,21 @@ func (m *Machine) SetSlotStable(now time.Duration, s slots.Slot) error {
 }
 
 // SetSlotNode binds a slot to a primary. keys is the number of keys of the slot
-// here. Where slots cannot migrate key by key, it only confirms their owner.
+// here. Where slots cannot migrate key by key, it only confirms their owner. See also TransferNeeded.
 func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys int) error {
 	m.at(now)
 	n, err := m.slotTarget(id, unknownNode(id))
-	if err == nil {
+	if err == nil && m.migration.transfersOpen(s, n) {
+		err = ErrOwnerUnconfirmed
+	}
+	if err == nil && !m.migration.outgoing.offersOpen(s) {
 		err = m.migration.movesAtOnce(s)
 	}
 	// A migration that was open when the other shard became synchronous, or the archive was turned on, may be finished.
 	owner, closed := m.bound[s], m.importing[s] == nil && m.migrating[s] == nil
 	if err == nil && owner != nil && closed && (owner != n || n.claimsProvisionally(s)) {
-		err = cmp.Or(m.sync.checkKeyByKey(owner), m.sync.checkKeyByKey(n), m.cfg.checkNoArchive())
-		if err != nil && owner != m.self && n != m.self {
+		err = cmp.Or(m.sync.checkKeyByKey(owner, n), m.cfg.checkNoArchive())
+		if (err != nil || owner == n) && owner != m.self && n != m.self {
 			err = ErrOwnerUnconfirmed
 		}
 	}
@@ -264,6 +281,9 @@ func (m *Machine) SetSlotNode(now time.Duration, s slots.Slot, id string, keys i
 	leftovers := m.bound[s] == n && m.importing[s] == n && m.hasLeftovers(s)
 	if (wasMine || leftovers) && n != m.self && keys != 0 {
 		return Error(fmt.Sprintf("ERR Can't assign hashslot %d to a different node while I still hold keys for this hash slot.", s))
+	}
+	if source := m.transferSource(s, n); source != nil {
+		return TransferNeeded{source.id}
 	}
 	// In a reshard, most nodes have received and synced the target's claim by now.
 	open := m.migrating[s] != nil || m.importing[s] != nil || m.slotRepl.assigned[s] != nil

@@ -9,15 +9,25 @@ import (
 	"clusternode/slots"
 )
 
-func TestSetSlotNodeOnlyConfirmsInSyncMode(t *testing.T) {
+func TestSetSlotNodeNeedsAMajorityInSyncMode(t *testing.T) {
 	s := newSyncSim(t, 1, 0, threeShards(1)...)
 	source, target, third := s.nodes[0], s.nodes[1], s.nodes[2]
 	assign := func(n *simNode) (err error) {
 		s.call(n, func(m *Machine) { err = m.SetSlotNode(s.now, 0, target.id(), 0) })
 		return err
 	}
+	for _, n := range []*simNode{source, target, third} {
+		require.Equal(t, TransferNeeded{source.id()}, assign(n))
+	}
+	require.False(t, source.m.MigratesAtomically(0, source.id(), target.id(), 1, false))
+
+	s.call(s.nodes[5], func(m *Machine) {
+		m.self.rec.Capabilities, m.dirty.record = ownCapabilities&^CapSyncKeyByKey, true
+	})
+	s.run(time.Second)
+	require.True(t, source.m.MigratesAtomically(0, source.id(), target.id(), 1, false), "a member runs 0.6.0")
+	require.False(t, target.m.MigratesAtomically(0, source.id(), target.id(), 0, false), "the source decides")
 	require.Equal(t, errKeyByKey, assign(source))
-	require.Equal(t, errKeyByKey, assign(target))
 	require.Equal(t, ErrOwnerUnconfirmed, assign(third))
 
 	s.moveKeys(source, target, slots.Range{First: 0, Last: 2047})

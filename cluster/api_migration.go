@@ -19,6 +19,17 @@ func (m *Machine) Import(now time.Duration, from string, set *slots.Set) error {
 	return m.migration.beginImport(from, set)
 }
 
+// CloseImporting undoes SETSLOT IMPORTING for empty slots whose source has chosen an atomic migration.
+func (m *Machine) CloseImporting(now time.Duration, from string, empty *slots.Set) {
+	m.at(now)
+	for s, source := range m.importing {
+		if source.id == from && empty.Has(s) && !m.migration.incoming.slots.Has(s) {
+			delete(m.importing, s)
+			m.slotsChanged(false)
+		}
+	}
+}
+
 // EndImport cancels an import, and has its keys deleted. It does not affect slots that are already claimed: the machine
 // decides on those.
 func (m *Machine) EndImport(now time.Duration, set *slots.Set) {

@@ -13,7 +13,7 @@ import (
 //   - If it has no owner, or the owner does not claim it, it goes to the best claimant.
 //   - If the owner claims it, it goes only to a claimant with a greater configEpoch.
 //   - If no node claims it, it is unchanged.
-//   - If this node is importing it, only SETSLOT or a failover of the source changes it.
+//   - If this node is importing it, only SETSLOT, or a claim of the source or its successor, changes it.
 //   - If SETSLOT NODE has just assigned it to this node, the source's claim is outdated. This
 //     node keeps the slot, and takes a greater configEpoch.
 //   - If this node has released it in a migration, it is unchanged while the target's claim is provisional.
@@ -122,11 +122,11 @@ func (m *Machine) bindClaims() {
 // is being imported from another node, so that n's claim must be ignored.
 func (m *Machine) followImportSource(s slots.Slot, n *node) bool {
 	from := m.importing[s]
-	if from == nil {
+	if from == nil || from == n && m.bound[s] != m.self {
 		return true
 	}
 	replaced := tookPlace(n, from) || n.rec.Shard == from.rec.Shard && n.rank(s).beats(from.rank(s))
-	if m.bound[s] != from || !replaced {
+	if m.bound[s] != from && m.bound[s] != nil || !replaced {
 		return false
 	}
 	m.importing[s] = n
@@ -164,7 +164,9 @@ func (m *Machine) applyClaim(r *rebinding, s slots.Slot, n *node) {
 			r.kept.Add(s)
 		}
 	}
-	delete(m.migrating, s)
+	if !n.claimsProvisionally(s) {
+		delete(m.migrating, s)
+	}
 	m.bind(s, n)
 	if r.primary == m.self && r.kept.Has(s) {
 		m.keepLeftovers(s)

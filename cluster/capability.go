@@ -54,6 +54,10 @@ const (
 	capArchiving
 	// capNewCluster: as far as the node knows, its cluster has never run release 0.6.0 or older. See legacy.go.
 	capNewCluster
+	// CapSyncKeyByKey: the node keeps the guarantee of synchronous replication in a key-by-key migration.
+	CapSyncKeyByKey
+	// capKeepAlive: as a replica in a synchronous shard, the node acknowledges at least once per commit.KeepAlive.
+	capKeepAlive
 )
 
 // baseline is what release 0.6.0 announces. That release still checks each flag. A node without all of them is refused.
@@ -62,7 +66,7 @@ const baseline = CapFlags | CapOpenSlots | CapFunctions | CapExtendedStreams | C
 	CapExtendedSearch | CapRegions | capEarlyFailover | capFitness | capAtomicSetSlot
 
 // ownCapabilities is what this release announces.
-const ownCapabilities = baseline | capNewCluster
+const ownCapabilities = baseline | capNewCluster | CapSyncKeyByKey | capKeepAlive
 
 // ErrOldRelease is the reason why a node without the baseline is refused.
 var ErrOldRelease = errors.New("it runs a release before 0.6.0, which cannot be in one cluster with this one. " +
@@ -96,6 +100,11 @@ func (c *Config) capabilities() Capabilities {
 
 // Has reports whether c includes all of want.
 func (c Capabilities) Has(want Capabilities) bool { return c&want == want }
+
+// lacks reports whether a node has announced capabilities without some of want.
+func (n *node) lacks(want Capabilities) bool {
+	return n.rec.Capabilities.Has(CapFlags) && !n.rec.Capabilities.Has(want)
+}
 
 // Supports reports whether the member with this ID is known to have all of
 // want. It is false while the member is known only from a nodes.conf, and from

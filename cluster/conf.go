@@ -406,6 +406,7 @@ func (m *Machine) restore(s *Saved) {
 	}
 	m.restoreDirectory(s)
 	m.restoreMigrations(s)
+	m.unsettleMigrating(&m.self.rec.sync)
 	m.voters.restore(&s.voting)
 	m.pilot.restore()
 	m.sharing.restore(&s.voting)
@@ -472,7 +473,7 @@ func (m *Machine) restoreMigrations(s *Saved) {
 	switch {
 	case s.Incoming.Empty():
 	case s.Trial != "": // the source has the keys, and takes the slots back
-		m.loseKeys(&s.Incoming)
+		m.dropImported(&s.Incoming)
 	default:
 		m.loseKeysIfClaimed(&s.Incoming)
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"net/netip"
+	"strings"
 
 	"clusternode/slots"
 )
@@ -66,6 +68,32 @@ func (v *View) at(n *viewNode, by Entrance) (*viewNode, EndpointType) {
 		seen.port, seen.tlsPort = 0, e.Port
 	}
 	return &seen, EndpointIP
+}
+
+// MemberAnnouncing returns the ID of the one member that announces an address only to clients of an entrance, or "".
+func (v *View) MemberAnnouncing(by Entrance, host string, port int) (id string) {
+	for i := range v.nodes {
+		n := &v.nodes[i]
+		seen, _ := v.at(n, by)
+		named := sameHost(seen.host, host) || seen.hostname != "" && sameHost(seen.hostname, host)
+		if seen == n || !named || seen.clientPort(by.TLS) != port {
+			continue
+		}
+		if id != "" { // a load balancer
+			return ""
+		}
+		id = n.id
+	}
+	return id
+}
+
+// sameHost compares two names or addresses without a lookup. All names of the loopback interface are equal.
+func sameHost(a, b string) bool {
+	loopback := func(host string) bool {
+		ip, err := netip.ParseAddr(host)
+		return strings.EqualFold(host, "localhost") || err == nil && ip.IsLoopback()
+	}
+	return strings.EqualFold(a, b) || loopback(a) && loopback(b)
 }
 
 // WithClientEndpoints yields the IDs of the nodes that have a cluster-announce-client directive.

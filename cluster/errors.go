@@ -1,6 +1,9 @@
 package cluster
 
-import "strconv"
+import (
+	"errors"
+	"strconv"
+)
 
 // Error texts of the admin calls, as Redis has them.
 const (
@@ -31,8 +34,7 @@ const (
 // ErrSlotDoomed is returned while keys are deleted that a slot had here before it went to another node.
 const ErrSlotDoomed = Error("ERR Keys that this hash slot had here before are just being deleted")
 
-// ErrOwnerUnconfirmed is returned by SetSlotNode on a node that is neither side of an atomic migration, until it has
-// received the target's final claim.
+// ErrOwnerUnconfirmed is returned by SetSlotNode until the target's claim, which needs a majority, is final.
 const ErrOwnerUnconfirmed = Error("ERR That node is not known to own the slot, and SETSLOT NODE can only confirm " +
 	"an owner in this cluster. Send CLUSTER SETSLOT MIGRATING to the present owner first")
 
@@ -42,6 +44,12 @@ const ErrTargetAsync = Error("ERR The source replicates synchronously, but the t
 
 // ErrMoveBusy is returned while other slots change hands.
 const ErrMoveBusy = Error("ERR Other slots are just changing their owner")
+
+// IsTemporary reports whether an error of a slot's migration usually ends by itself within moments.
+func IsTemporary(err error) bool {
+	return errors.Is(err, ErrSlotDoomed) || errors.Is(err, ErrOwnerUnconfirmed) || errors.Is(err, ErrTargetAsync) ||
+		errors.Is(err, ErrMoveBusy)
+}
 
 func unknownNode(id string) Error     { return Error("ERR Unknown node " + id) }
 func dontKnowNode(id string) Error    { return Error("ERR I don't know about node " + id) }

@@ -248,10 +248,10 @@ func (m *Machine) ReconcileLoaded(now time.Duration, history uint32, filled *slo
 			}
 		case m.files.slots.Has(s):
 			outdated.Add(s)
-		case m.SetSlotImporting(now, s, owner.id, 0) == nil:
-			m.logf(LogNotice, "I have keys for slot %d, but the slot is assigned to another node. Setting it to importing state.", s)
-		case m.self.rec.sync.on() && m.stage(history) != 0: // only an atomic migration can have left them
+		case m.self.rec.sync.on() && m.stage(history) != 0: // nodes.conf would have an import that is still open
 			outdated.Add(s)
+		case m.cfg.checkNoArchive() == nil && m.SetSlotImporting(now, s, owner.id, 1) == nil:
+			m.logf(LogNotice, "I have keys for slot %d, but the slot is assigned to another node. Setting it to importing state.", s)
 		default:
 			kept.Add(s)
 		}

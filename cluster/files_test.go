@@ -208,7 +208,7 @@ func TestReconcileLoaded(t *testing.T) {
 	}{
 		{"async", false, 10, slotSet(given), slotSet(abandoned, alien)},
 		{"sync", true, 10, slotSet(given, abandoned, alien), slotSet()},
-		{"sync with a file from elsewhere", true, 99, slotSet(given), slotSet()},
+		{"sync with a file from elsewhere", true, 99, slotSet(given), slotSet(abandoned, alien)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := twoShards()

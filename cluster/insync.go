@@ -30,6 +30,8 @@ type inSyncSet struct {
 		recoveryWaitsFor() string
 		noteRemoval(id, cause string)
 		noteRemovals(next []incarnation)
+		delaysOpening(id string) time.Duration
+		knowsOpenSlots(id string) bool
 	}
 	migration interface{ offering() bool }
 
@@ -205,7 +207,18 @@ func (is *inSyncSet) progressOf(i incarnation) commit.Progress {
 // stalled reports whether a replica has kept writes waiting for too long. The time in which this node was itself stopped,
 // cut off or unconfirmed does not count.
 func (is *inSyncSet) stalled(i incarnation) bool {
-	return !is.unconfirmed && min(is.progressOf(i).Stalled, is.now-max(is.confirm, is.fedSince)) >= is.replicaLimit(i.id)
+	waited := max(is.progressOf(i).Stalled, is.host.delaysOpening(i.id))
+	return is.exceeds(waited, is.replicaLimit(i.id)) || waited > 0 && is.fellSilent(i)
+}
+
+// fellSilent reports whether a replica seems to be stopped or cut off, as opposed to busy.
+func (is *inSyncSet) fellSilent(i incarnation) bool {
+	n := is.nodes[i.id]
+	return n != nil && n.rec.Capabilities.Has(capKeepAlive) && is.exceeds(is.progressOf(i).Silent, silenceLimit+n.excused)
+}
+
+func (is *inSyncSet) exceeds(waited, limit time.Duration) bool {
+	return !is.unconfirmed && min(waited, is.now-max(is.confirm, is.fedSince)) >= limit
 }
 
 // unresponsive reports whether writes cannot expect an acknowledgement from a replica.
@@ -235,7 +248,7 @@ func (is *inSyncSet) reviseJoining() {
 		room := len(members)+len(is.joining) < maxInSync || hasID(members, n.id)
 		nearlyCurrent := func() bool {
 			p := is.progressOf(i)
-			return p.Stalled <= is.cfg.patience()/10 && !p.CatchingUp && p.Backlog <= is.replicaLimit(i.id)
+			return p.Stalled <= is.cfg.patience()/10 && p.Silent < silenceLimit && !p.CatchingUp && p.Backlog <= is.replicaLimit(i.id)
 		}
 		absent := !slices.Contains(members, i) && !hasID(is.joining, n.id)
 		// Without enough replicas there are no writes that it could stall.
@@ -269,7 +282,11 @@ func (r *rejoinBackoff) noteStall(boot Boot, now, patience time.Duration) {
 // delayRejoin keeps a replica that stalls from holding up writes again at once.
 func (is *inSyncSet) delayRejoin(i incarnation) {
 	if n := is.nodes[i.id]; n != nil && n.incarnation() == i && is.stalled(i) {
-		n.rejoin.noteStall(i.boot, is.now, is.cfg.patience())
+		patience := is.cfg.patience()
+		if is.fellSilent(i) { // the next silence would cost little, and meanwhile writes have a copy less
+			patience = min(patience, 2*silenceLimit)
+		}
+		n.rejoin.noteStall(i.boot, is.now, patience)
 	}
 }
 
@@ -277,7 +294,7 @@ func (is *inSyncSet) delayRejoin(i incarnation) {
 func (is *inSyncSet) nextMembers(members []incarnation) []incarnation {
 	next := []incarnation{is.incarnation()}
 	for _, i := range is.joining {
-		if is.progressOf(i).CaughtUp {
+		if is.progressOf(i).CaughtUp && is.host.knowsOpenSlots(i.id) {
 			next = append(next, i)
 		}
 	}
@@ -434,6 +451,12 @@ func (is *inSyncSet) commitRule() commit.Rule {
 	slices.Sort(r.Replicas)
 	r.Replicas = slices.Compact(r.Replicas)
 	return r
+}
+
+// committers are the replicas that may be elected. Nothing can be committed unless confirmed is true.
+func (is *inSyncSet) committers() (replicas []incarnation, confirmed bool) {
+	s := &is.self.rec.sync
+	return withoutID(slices.Concat(s.members.all(), s.former.all()), is.self.id), !is.commitRule().Unconfirmed
 }
 
 // probeSoon makes the next Ready send heartbeats to the voters.

@@ -3,6 +3,8 @@ package cluster
 import (
 	"slices"
 	"time"
+
+	"clusternode/resp"
 )
 
 // The rules of synchronous replication for elections, restarts and changes of the topology. See insync.go.
@@ -10,8 +12,8 @@ import (
 const (
 	errNotInSync = Error("ERR This replica is not in the in-sync set of its master, so it may lack acknowledged writes. " +
 		"Wait until it has caught up, or use CLUSTER FAILOVER TAKEOVER to accept their loss")
-	errKeyByKey = Error("ERR Slots cannot be migrated key by key with cluster-durability sync. " +
-		"Use 'clusternode cluster reshard' or CLUSTER MIGRATESLOTS")
+	errKeyByKey = Error("ERR With cluster-durability sync, slots cannot be migrated key by key until all nodes run " +
+		"0.7.0 or later. Use 'clusternode cluster reshard' or CLUSTER MIGRATESLOTS")
 	errResetRecovering = Error("ERR This master has restarted, and its in-sync replicas may have the only copy of acknowledged writes. " +
 		"INFO replication shows what it waits for")
 
@@ -90,13 +92,26 @@ func (is *inSyncSet) supersedes(n *node) bool {
 	return is.self.primary() && s.on() && n.primary() && n.rec.Shard == is.self.rec.Shard && laterTerm && !is.doubts(n)
 }
 
-// checkKeyByKey refuses a key-by-key migration of a synchronous shard: a failover can undo its SETSLOT NODE.
-func (is *inSyncSet) checkKeyByKey(other *node) error {
-	if is.self.rec.sync.binds() || is.starting != 0 || other.rec.sync.binds() {
+// checkKeyByKey refuses a key-by-key migration that could lose acknowledged writes. The source decides whether the
+// cluster supports it, so a target considers only the source.
+func (is *inSyncSet) checkKeyByKey(source, target *node) error {
+	supported := is.AllSupport(CapSyncKeyByKey)
+	if target == is.self {
+		supported = !source.lacks(CapSyncKeyByKey)
+	}
+	if (source.rec.sync.binds() || target.rec.sync.binds() || is.starting != 0) && !supported {
 		return errKeyByKey
 	}
 	if is.doc.regions.On() { // the standbys would get the keys and their deletion in different streams
 		return errKeyByKeyRegions
+	}
+	return nil
+}
+
+// checkOpening refuses to open a slot while that cannot be committed, because its commands would wait.
+func (is *inSyncSet) checkOpening() error {
+	if is.commitRule().Refuses {
+		return Error(resp.ErrNoReplicas)
 	}
 	return nil
 }
@@ -130,12 +145,20 @@ func (is *inSyncSet) mayLeave() bool {
 	return !s.members.hasID(is.self.id) && !s.former.hasID(is.self.id) && is.departure.known
 }
 
+// dispensable reports whether this replica need not be released before CLUSTER RESET. Without keys it has no write to
+// keep, and its primary may have been reset already.
+func (is *inSyncSet) dispensable(empty bool) bool {
+	p := is.nodes[is.self.rec.Primary]
+	needed := p != nil && is.connected(p) && is.cfg.MinInSyncReplicas > 0
+	return empty && !is.data.Unapplied && !is.data.Loading && !needed
+}
+
 // leaveSet is the part of CLUSTER RESET about the set.
-func (is *inSyncSet) leaveSet() error {
+func (is *inSyncSet) leaveSet(empty bool) error {
 	switch on := is.self.owner() && is.self.rec.sync.on(); {
 	case on && is.host.recovering():
 		return errResetRecovering
-	case !is.mayLeave():
+	case !is.dispensable(empty) && !is.mayLeave():
 		return ErrInSync
 	case on:
 		is.logf(LogWarning, "CLUSTER RESET of a master with slots ends synchronous replication for them")

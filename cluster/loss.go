@@ -28,6 +28,13 @@ func (m *Machine) loseKeys(taken *slots.Set) {
 	m.logf(LogNotice, "%d slots are now owned by other nodes: deleting their keys from this node", taken.Len())
 }
 
+// dropImported is loseKeys after the transfer of slots has been decided. It spares those that are still importing.
+func (m *Machine) dropImported(set *slots.Set) {
+	if atomic := withoutImporting(*set, m.importing); !atomic.Empty() {
+		m.loseKeys(atomic)
+	}
+}
+
 // deleteLost sets Ready.Lost once that is safe. This node's record must be up to date.
 func (m *Machine) deleteLost() {
 	l := &m.loss
@@ -102,8 +109,8 @@ func (m *Machine) provisionalClaimEnded(n *node, old *Record) {
 		}
 	}
 	if !theirs.Empty() {
-		m.files.redundant.slots.Union(&theirs)
-		m.loseKeys(&theirs)
+		m.files.redundant.slots.Union(withoutImporting(theirs, m.importing))
+		m.dropImported(&theirs) // n may be a source that has taken the slots back
 	}
 	if !back.Empty() {
 		m.bumpEpoch()

@@ -249,6 +249,7 @@ func (m *Machine) Ready() Ready {
 	}
 	m.deleteLost()
 	m.replicateOpenSlots()
+	m.commitOpenings()
 	if m.dirty.tellAll || m.dirty.tellPrimaries {
 		m.tellAll(m.dirty.tellAll)
 		m.dirty.tellAll, m.dirty.tellPrimaries = false, false

@@ -58,8 +58,9 @@ type migrator struct {
 
 	host interface {
 		bind(s slots.Slot, n *node)
-		loseKeys(taken *slots.Set)
+		dropImported(set *slots.Set)
 		ping(n *node)
+		awaitsOpening(set *slots.Set) bool
 		leased() bool
 		contested(id string) bool
 		promised(n *node) bool
@@ -210,7 +211,7 @@ func (mg *migrator) heldSlots() *slots.Set {
 // worth more meanwhile.
 func (mg *migrator) moving() bool { return mg.outgoing.given() || mg.incoming.seq != 0 }
 
-// incomingSlots are the slots that this node, or its primary, is importing.
+// incomingSlots are the slots that this node, or its primary, has listed as incoming.
 func (mg *migrator) incomingSlots() slots.Set {
 	if p := mg.nodes[mg.self.rec.Primary]; p != nil {
 		return p.rec.Incoming

@@ -11,6 +11,8 @@ type outgoingMigration struct {
 	to    string
 	slots slots.Set
 
+	lapses time.Duration // when the offer of an open slot ends; 0 in an atomic migration
+
 	// Set when the slots are released.
 	token uint64          // of the target's Take; 0: they are only offered
 	epoch uint64          // that the target got
@@ -23,6 +25,9 @@ func (g *outgoingMigration) given() bool { return g.token != 0 }
 
 // released reports whether this node has released a slot to the target.
 func (g *outgoingMigration) released(s slots.Slot) bool { return g.given() && g.slots.Has(s) }
+
+// offersOpen reports whether an open slot is on offer.
+func (g *outgoingMigration) offersOpen(s slots.Slot) bool { return g.lapses != 0 && g.slots.Has(s) }
 
 // offer implements Machine.Offer.
 func (mg *migrator) offer(to string, set *slots.Set) error {
@@ -111,7 +116,7 @@ func (mg *migrator) stepWant(from *node, o *moveMessage) {
 		return
 	}
 	if !g.given() {
-		if mg.takesFirst(from) || !mg.host.leased() || mg.canGive(g.to, &g.slots) != nil {
+		if mg.takesFirst(from) || !mg.host.leased() || mg.host.awaitsOpening(&g.slots) || mg.canGiveOffered() != nil {
 			return // it asks again
 		}
 		mg.sawEpoch(o.epoch)
@@ -134,6 +139,9 @@ func (mg *migrator) takesFirst(from *node) bool {
 func (mg *migrator) tickOutgoing() {
 	mg.endOutgoing()
 	g := &mg.outgoing
+	if g.lapses != 0 && mg.now >= g.lapses {
+		mg.retract()
+	}
 	if !g.given() || mg.incoming.back || mg.now-g.at <= outlast(mg.cfg.movePatience()) || mg.now < g.again {
 		return
 	}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -104,7 +105,7 @@ func (mg *migrator) dropIncoming(set *slots.Set) {
 	}
 	mg.self.rec.Incoming.Subtract(set)
 	mg.dirty.record, mg.dirty.view = true, true
-	mg.host.loseKeys(set)
+	mg.host.dropImported(set)
 	mg.save(true)
 }
 
@@ -122,6 +123,11 @@ func (mg *migrator) take(from string, set *slots.Set) error {
 			return slotError(int(s), "is not being imported")
 		}
 	}
+	mg.beginTaking(from, set)
+	return nil
+}
+
+func (mg *migrator) beginTaking(from string, set *slots.Set) {
 	mg.incoming = incomingMigration{from: from, slots: *set, token: mg.rand.Uint64() | 1, began: mg.now}
 	if mg.doc.regions.On() {
 		data := mg.standbys.ownCopy().Data
@@ -133,7 +139,6 @@ func (mg *migrator) take(from string, set *slots.Set) error {
 		}
 	}
 	mg.askForSlots()
-	return nil
 }
 
 func (mg *migrator) askForSlots() {
@@ -257,6 +262,7 @@ func (mg *migrator) finishIncoming() {
 	} else {
 		mg.unsaved.slots.Union(&t.slots)
 		mg.unsaved.exists = true
+		maps.DeleteFunc(mg.importing, func(s slots.Slot, _ *node) bool { return t.slots.Has(s) })
 		if source := mg.nodes[t.from]; source != nil {
 			mg.host.ping(source) // the answer comes after the save, and before the clients that it redirects
 		}

@@ -3,6 +3,8 @@ package cluster
 import (
 	"sync/atomic"
 	"time"
+
+	"clusternode/internal/commit"
 )
 
 // A short cluster-node-timeout is meant to detect a crash quickly. It does not make disks or busy processes faster, so
@@ -54,6 +56,10 @@ func (m *Machine) Grace() *atomic.Int64 { return m.lease.grace }
 func (m *Machine) inGrace(grace time.Duration) bool {
 	return m.status.ok && grace > 0 && m.lease.end > 0 && m.lease.end != forever && m.now-m.lease.end < grace
 }
+
+// silenceLimit is how long a replica may send nothing at all before it leaves the in-sync set, if a write is waiting.
+// With the ticks and the confirmation of the new set, that write waits for less than a second.
+const silenceLimit = 3 * commit.KeepAlive
 
 // replicaLimit is how long a replica may keep writes waiting before it leaves the in-sync set.
 func (c *core) replicaLimit(id string) time.Duration {

@@ -24,6 +24,12 @@ type slotReplication struct {
 	postponed bool // sent is out of date: see onlyArrivalsEnded
 	probe     bool // see ProbeReplicas
 
+	// On a synchronous primary: see openslots_commit.go and openslots_unsettled.go.
+	uncommitted map[slots.Slot]opening
+	lastOpening uint64 // a value of seq
+	unsettled   slots.Set
+	promotions  uint64 // see View.Promotions
+
 	// On a replica: the state of its primary.
 	copy       openSlots
 	received   Version
@@ -57,7 +63,7 @@ func (m *Machine) ownOpenSlots() openSlots {
 		open[s] = openSlot{n.id, true}
 	}
 	for s, n := range m.migrating {
-		if m.bound[s] == m.self {
+		if m.bound[s] == m.self || m.mayReturn(s) {
 			open[s] = openSlot{n.id, false}
 		}
 	}
@@ -69,8 +75,13 @@ func (m *Machine) lacksOpenSlots(n *node, seq uint64) bool {
 	if n.rec.Primary != m.self.id || !n.link || !m.Supports(n.id, CapOpenSlots) {
 		return false
 	}
+	return !n.hasOpenSlots(m.own.boot, seq)
+}
+
+// hasOpenSlots reports whether a replica has acknowledged change seq of a primary's incarnation, and still has it.
+func (n *node) hasOpenSlots(primary Boot, seq uint64) bool {
 	ack := n.openSlots.ack
-	return ack.version.Boot != m.own.boot || ack.version.Seq < seq || ack.replica.Less(n.rec.Version)
+	return ack.version.Boot == primary && ack.version.Seq >= seq && !ack.replica.Less(n.rec.Version)
 }
 
 // replicateOpenSlots sends the state to the replicas that lack it. The own record must be up to date.
@@ -84,17 +95,20 @@ func (m *Machine) replicateOpenSlots() {
 		changed = r.claims != m.self.slots || !maps.Equal(open, r.sent)
 		r.postponed = changed && !r.due && r.claims == m.self.slots && m.onlyArrivalsEnded(open)
 		if changed = changed && !r.postponed; changed {
+			before := r.sent
 			r.sent, r.claims = open, m.self.slots
 			r.seq++
+			m.noteOpenings(before)
 		}
 	}
 	if r.probe && !changed {
 		changed = true
 		r.seq++
 	}
+	urgent := changed || r.due && len(r.uncommitted) > 0
 	r.due, r.probe = false, false
 	for _, n := range m.order {
-		if !m.lacksOpenSlots(n, r.seq) || !changed && m.now < n.openSlots.resend {
+		if !m.lacksOpenSlots(n, r.seq) || !urgent && m.now < n.openSlots.resend {
 			continue
 		}
 		n.openSlots.resend = m.now + m.cfg.NodeTimeout/askEvery
@@ -186,8 +200,8 @@ func (m *Machine) stepOpenSlotsAck(from *node, body []byte) error {
 
 func (m *Machine) setOpenSlotsCopy(open openSlots) {
 	if !maps.Equal(open, m.slotRepl.copy) {
+		m.save(m.sync.shardSync().binds() && len(open.openingsSince(m.slotRepl.copy)) > 0)
 		m.slotRepl.copy, m.dirty.view = open, true
-		m.save(false)
 	}
 }
 
@@ -201,9 +215,9 @@ func (m *Machine) shardOpenSlots() (migrating, importing map[slots.Slot]*node) {
 	for s, state := range m.slotRepl.copy {
 		switch peer := m.nodes[state.peer]; {
 		case peer == nil || peer == m.self:
-		case state.importing && m.bound[s] != p:
+		case state.importing && (m.bound[s] != p || m.mayReturn(s)):
 			importing[s] = peer
-		case !state.importing && m.bound[s] == p:
+		case !state.importing && (m.bound[s] == p || m.mayReturn(s)):
 			migrating[s] = peer
 		}
 	}

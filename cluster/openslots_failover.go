@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"maps"
 	"time"
 
 	"clusternode/slots"
@@ -9,6 +10,8 @@ import (
 // inheritOpenSlots makes the primary's open slots this replica's own, just before its promotion.
 func (m *Machine) inheritOpenSlots(p *node) {
 	m.migrating, m.importing = m.shardOpenSlots()
+	maps.DeleteFunc(m.importing, func(s slots.Slot, _ *node) bool { return m.bound[s] == p }) // it inherits the claim
+	m.unsettleMigrating(&p.rec.sync)
 	r := &m.slotRepl
 	r.inherited = map[slots.Slot]time.Duration{}
 	for s := range m.importing {
@@ -19,7 +22,9 @@ func (m *Machine) inheritOpenSlots(p *node) {
 			m.keepLeftovers(s)
 		}
 	}
-	r.copy = nil
+	// The first state that it sends then opens the inherited slots, and ends the other imports.
+	r.sent, r.copy = r.copy, nil
+	maps.DeleteFunc(r.sent, func(s slots.Slot, _ openSlot) bool { return m.migrating[s] != nil || m.importing[s] != nil })
 	if len(m.migrating)+len(m.importing) > 0 {
 		m.logf(LogNotice, "Inherited %d migrating and %d importing slots", len(m.migrating), len(m.importing))
 	}
@@ -36,7 +41,7 @@ func (m *Machine) followOpenSlots(p *node) {
 	case m.self.primary():
 		r.copy, r.replacedBy = r.sent, p
 	}
-	r.sent = nil
+	r.sent, r.uncommitted, r.lastOpening = nil, nil, 0
 }
 
 // updateOpenSlots follows failovers at the other end of each migration.
@@ -45,7 +50,10 @@ func (m *Machine) updateOpenSlots() {
 		m.setOpenSlotsCopy(nil) // this primary would never close them
 	}
 	for s, to := range m.migrating {
-		if next := m.replacementOf(to); next != nil {
+		if owner := m.bound[s]; owner != nil && owner != m.self && !m.mayReturn(s) { // a provisional claim is final now
+			delete(m.migrating, s)
+			m.slotsChanged(false)
+		} else if next := m.replacementOf(to); next != nil {
 			m.migrating[s] = next
 			m.slotsChanged(false)
 		}

@@ -40,15 +40,17 @@ func (m *Machine) followsTaker(mine, taker *node) bool {
 }
 
 // followSuccessor makes a replaced primary a replica if its successor's set includes it, and reports whether it did.
-// It must keep its data and its shard, also if some of its slots have moved on to other nodes. After the promotion of a
-// region, so does every node whose primary is from before it.
+// It must keep its data and its shard, also if some of its slots have moved on to other nodes. So does one whose last
+// slot went to a provisional claim, which lost does not see. After the promotion of a region, so does every node whose
+// primary is from before it.
 func (m *Machine) followSuccessor() bool {
 	mine := cmp.Or(m.shardPrimary(), m.self)
 	at := slices.IndexFunc(m.order, func(n *node) bool {
 		if n.rec.region.Claims > mine.rec.region.Claims && n != m.self && n.owner() && n.rec.Shard == m.self.rec.Shard {
 			return true
 		}
-		return m.sync.supersedes(n) && (n.rec.sync.members.hasID(m.self.id) || n.rec.sync.former.hasID(m.self.id))
+		member := n.rec.sync.members.hasID(m.self.id) || n.rec.sync.former.hasID(m.self.id)
+		return m.sync.supersedes(n) && (member || m.self.owned == 0 && n.owner() && !m.keepsShard(m.self, &slots.Set{}))
 	})
 	if at < 0 {
 		return false

@@ -56,6 +56,7 @@ type simClients struct {
 	latest    [simKeys]*simWrite
 	acked     [simKeys]time.Duration // when a write was last acknowledged
 	read      [simKeys]time.Duration // when a read was last answered
+	roaming   [simKeys]bool          // the key has a client of its own, see roamingKey
 	histories uint32
 
 	unchecked   bool   // the cluster promises nothing now
@@ -125,7 +126,7 @@ func (s *sim) servesReads(v *simServer, key int) bool {
 
 // command runs a read, a write, or an expiration, which is a write that nobody waits for.
 func (s *sim) command(v *simServer, key int) {
-	if !s.servesReads(v, key) {
+	if !s.servesReads(v, key) || s.clients.roaming[key] {
 		return
 	}
 	c, kind := s.clients, s.rand.IntN(8)
@@ -250,6 +251,12 @@ func (s *sim) awaitInSync() {
 
 // repair ends all faults and waits until the cluster is whole.
 func (s *sim) repair() {
+	s.endFaults()
+	s.awaitInSync()
+	s.checkEpochs()
+}
+
+func (s *sim) endFaults() {
 	s.logf("healed")
 	clear(s.cut)
 	clear(s.mute)
@@ -259,8 +266,6 @@ func (s *sim) repair() {
 			s.start(n.i)
 		}
 	}
-	s.awaitInSync()
-	s.checkEpochs()
 }
 
 func (s *sim) isolate(nodes ...*simNode) {
@@ -279,7 +284,7 @@ func (s *sim) isolate(nodes ...*simNode) {
 }
 
 // runUpTo lets a random time pass.
-func (s *sim) runUpTo(d time.Duration) { s.run(time.Duration(s.rand.Int64N(int64(d)))) }
+func (s *sim) runUpTo(d time.Duration) { s.run(time.Duration(s.rand.Int64N(int64(max(d, 1))))) }
 
 // runUntil is until with steps that are shorter than any message takes.
 func (s *sim) runUntil(d time.Duration, what string, ok func() bool) {

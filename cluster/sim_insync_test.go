@@ -209,9 +209,6 @@ var syncSchedules = []struct {
 	}},
 	{"a side dies at each step of a migration", 1, func(s *sim, p, _ *simNode) {
 		to := s.nodes[1]
-		require.Equal(s.t, errKeyByKey, p.m.SetSlotMigrating(s.now, 0, to.id()))
-		require.Equal(s.t, errKeyByKey, to.m.SetSlotImporting(s.now, 0, p.id(), 0))
-		require.Equal(s.t, errKeyByKey, to.m.SetSlotNode(s.now, 0, to.id(), 0))
 		slow := s.nodes[3+s.rand.IntN(3)]
 		slow.lagging = true
 		s.after(time.Duration(s.rand.IntN(150))*time.Millisecond, func() { slow.lagging = false })
@@ -336,7 +333,7 @@ var syncSchedules = []struct {
 		s.until(2*time.Second, "shrink", func() bool { return !r.m.sync.shardSync().members.hasID(r.id()) && !r.m.sync.shardSync().pending })
 		s.crashWith(p, 1)
 		s.until(3*time.Second, "failure", func() bool { return r.m.nodes[r.m.self.rec.Primary].fail })
-		require.Equal(s.t, ErrInSync, r.m.Reset(s.now, false, true))
+		require.Equal(s.t, ErrInSync, r.m.Reset(s.now, false, false))
 	}},
 	{"an older release recalls a failed primary", 1, func(s *sim, p, r *simNode) {
 		r.lagging = true
@@ -570,6 +567,29 @@ func TestSimulationNoticesBrokenRules(t *testing.T) {
 		}
 		require.Equal(t, name != "", found, name)
 	}
+}
+
+// With the default timeout, a stopped replica holds writes for less than a second. A slow one stays in the set.
+func TestSimulationSilentReplica(t *testing.T) {
+	eachSeed(t, func(t *testing.T, seed uint64) {
+		s := newSyncSim(t, seed, 0, threeShards(1)...)
+		for _, n := range s.nodes {
+			n.cfg.NodeTimeout = 15 * time.Second
+			s.call(n, func(m *Machine) { m.Configure(s.now, n.cfg) })
+		}
+		p, r := s.nodes[0], s.nodes[3]
+		set := p.m.self.rec.sync.counter
+		r.server.busyUntil = s.now + 7*time.Second
+		s.run(8 * time.Second)
+		require.Equal(t, set, p.m.self.rec.sync.counter)
+
+		r.paused = s.now + 3*time.Second
+		s.run(20 * time.Millisecond)
+		p.server.write(0, p.server.values[0].next())
+		written := p.server.end()
+		s.runUntil(time.Second, "a commit", func() bool { return p.server.commits.Offset() >= written })
+		s.until(5*time.Second, "the replica's return", func() bool { return inSet(p, r) })
+	})
 }
 
 // TestSimulationSyncFailoverTime: the confirmation of the new set adds only a round trip to a failover.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/internal/commit"
+	"clusternode/migration"
 	"clusternode/slots"
 )
 
@@ -40,6 +41,11 @@ type simServer struct {
 	offeredAt time.Duration
 
 	onlyOnDisk bool // a replica is loading a snapshot that has replaced its files, and its role cannot change
+
+	fence       migration.Fence // see sim_migrate_keys_test.go
+	connections int64
+	promotions  uint64
+	guarded     [simKeys]bool
 
 	proof commit.Proof // Data.Proof
 	acked int          // how much of log it has acknowledged, to its primary or to clients
@@ -167,6 +173,10 @@ func (s *sim) applyView(n *simNode) {
 		n.held = 0
 	}
 	if v := n.server; v != nil {
+		if v.promotions != n.view.Promotions {
+			v.promotions = n.view.Promotions
+			v.fence.RaiseAll(v.connections)
+		}
 		v.commits.Apply(n.view.CommitRule(), s.now < n.held)
 		s.release(v)
 	}

@@ -15,9 +15,13 @@ import (
 type View struct {
 	Table *slots.Table
 	// Incoming are slots whose keys come from another primary. Hidden are those and the ones
-	// whose keys are being deleted: clients see neither. Held are slots of this node that are
-	// changing their owner at this moment: commands wait. nil: none.
+	// whose keys are being deleted: clients see neither. Held are slots that are changing their
+	// owner at this moment, or whose opening is not committed: commands wait. nil: none.
 	Incoming, Hidden, Held *slots.Set
+	// Unsettled are migrating slots whose keys may have copies on the target: they take no writes. nil: none.
+	Unsettled *slots.Set
+	// Promotions changes whenever this node replaces a primary.
+	Promotions uint64
 
 	preferred EndpointType
 	nodes     []viewNode // by slots.NodeIndex - 1, which is by ascending ID
@@ -25,6 +29,7 @@ type View struct {
 	self      int // index into nodes
 	importing []move
 	migrating []move
+	taking    *slots.Set // see Takes
 
 	durability Durability
 	rule       commit.Rule
@@ -137,8 +142,13 @@ func (m *Machine) view() *View {
 	}
 	v.recoveryWait = m.recovery.waitsFor
 	v.awaitsPrimary = m.files.wait.failedShard.first()
-	v.Held = m.migration.heldSlots()
-	in := m.migration.incomingSlots()
+	v.Held = m.heldSlots()
+	m.viewUnsettled(v)
+	if m.migration.incoming.from != "" {
+		v.taking = new(m.migration.incoming.slots)
+	}
+	migrating, importing := m.shardOpenSlots()
+	in := *withoutImporting(m.migration.incomingSlots(), importing)
 	if !in.Empty() {
 		v.Incoming = new(in)
 	}
@@ -164,7 +174,7 @@ func (m *Machine) view() *View {
 	if p := m.self.rec.pinning; p.state != pinningOpen {
 		b.SetClosed(p.from)
 	}
-	m.viewSlots(v, b)
+	v.addSlots(b, migrating, importing)
 	for _, h := range m.sortedMeets() {
 		if !h.joins { // tools take a node that lists a handshake for a member of a cluster
 			v.meets = append(v.meets, viewMeet{h.place, h.addr.Host, h.port, h.addr.Port, m.cfg.wall(h.started)})
@@ -190,13 +200,12 @@ func (m *Machine) viewRoles(v *View, b *slots.Builder) {
 	}
 }
 
-func (m *Machine) viewSlots(v *View, b *slots.Builder) {
+func (v *View) addSlots(b *slots.Builder, migrating, importing map[slots.Slot]*node) {
 	for i := range v.nodes {
 		for _, r := range v.nodes[i].ranges {
 			b.SetOwner(r, slots.NodeIndex(i+1))
 		}
 	}
-	migrating, importing := m.shardOpenSlots()
 	for _, s := range sortedKeys(migrating) {
 		b.SetMigrating(s, migrating[s].index())
 		v.migrating = append(v.migrating, move{s, migrating[s].id})

@@ -1,6 +1,6 @@
 // Package migration plans the placement of nodes, slots and replicas in a cluster. Its functions
 // are pure: they take a description of the cluster and return a plan, and the same input gives the
-// same plan.
+// same plan. It also has the [Fence] of a key-by-key migration, which a node and the simulation share.
 //
 // The code that runs a migration on a node, MIGRATE and CLUSTER MIGRATESLOTS, is in the subpackage
 // [clusternode/migration/transfer]. Its documentation follows a slot migration step by step.

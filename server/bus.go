@@ -39,7 +39,7 @@ func (s *Server) openBus() (err error) {
 			Published: b.published, Lost: b.drop, Emptied: b.empty, Stuck: b.silent, Usage: s.clusterUsage,
 			Message:       func(sharded bool, channel, text []byte) { b.message(0, sharded, channel, text) },
 			TenantMessage: b.message, Direct: b.redirected, Missed: b.missed,
-			Answer:   s.hub.AnswerFences(s.hub.AnswerReceivers(s.scripting.answerPeer)),
+			Answer:   s.hub.AnswerFences(s.hub.AnswerReceivers(s.slotMoves.open.Answer(s.scripting.answerPeer))),
 			Progress: s.repl.Commits.Progress, Unsaved: func(why error) { s.deny(denyTopology, why != nil) },
 		},
 	})

@@ -59,6 +59,7 @@ func (b *bus) published(v *cluster.View) {
 		drain.leaveCluster(b.latest.Load, b.s.sweepShardChannels, b.s.kill)
 	}
 	b.s.slotMoves.holds.Between(was.Held, v.Held)
+	b.s.slotMoves.open.SetView(v)
 	b.s.ks.Hide(v.Hidden)
 	b.s.repl.primary.SetStandbys(v.Regions().Distant)
 	b.s.scripting.tenants.SetAlone(v.KnownNodes() == 1)

@@ -57,7 +57,7 @@ func (s *Server) commandTable() (*core.Table, error) {
 		t = s.sentinelTable(handlers)
 	} else {
 		t = core.NewTable(handlers, families.All()...)
-		t.Original("cluster|setslot").Handler = clustercmd.SetSlotHandler(&s.slotMoves.Slots)
+		t.Original("cluster|setslot").Handler = clustercmd.SetSlotHandler(&s.slotMoves.Slots, &s.slotMoves.open)
 	}
 	for _, r := range s.cfg.Renames() {
 		if err := t.Rename(strings.ToLower(r.From), strings.ToLower(r.To)); err != nil {

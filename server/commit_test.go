@@ -209,6 +209,7 @@ func TestMemberLeavesOnlyAfterItsRemoval(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
 	p, r := startSyncPair(t)
+	require.Equal(t, "+OK", p.do("SET", "{a}", "1"))
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "1"))
 	require.Contains(t, r.do("CLUSTER", "RESET"), "has not released this replica")
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "0"))

@@ -281,7 +281,17 @@ func (w *worker) route(c *conn, spec *core.Spec) (v verdict, stopped bool) {
 		if (len(w.slots) > 0 || spec.Name == "publish") && !c.scope.forwarded {
 			departure.noteAsked(w.last)
 		}
-		if text := w.routeKeys(c, spec, t); text != "" {
+		var text string
+		if t.AnyMigrating() {
+			var waits bool
+			if waits, text = w.checkMigrating(c, spec, t); waits {
+				return w.parkUntilUnpaused(c, parkSlotHold), true
+			}
+		}
+		if text == "" {
+			text = w.routeKeys(c, spec, t)
+		}
+		if text != "" {
 			if w.s.slotMoves.holds.Promoting.Load() || w.s.table.Load() != t { // the order matters; see bus.apply
 				return w.parkUntilUnpaused(c, parkSlotHold), true
 			}

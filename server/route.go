@@ -42,6 +42,9 @@ func (w *worker) routeKeys(c *conn, spec *core.Spec, t *slots.Table) string {
 	if t.Closed(keys[0].DB) {
 		return core.ErrPinnedClosed
 	}
+	if spec.Is(core.AskingFlag) && w.s.slotMoves.open.Fenced(keys[0].Slot, c.ID) {
+		return hangUp(&w.cx) // a source that is still the primary connects again
+	}
 	r := slots.Request{
 		Slot: keys[0].Slot, Several: len(keys) > 1, Write: spec.Is(core.Write),
 		Asking:   c.Has(core.ClientAsking) || spec.Is(core.AskingFlag),
@@ -184,7 +187,10 @@ func (w *worker) verdict(c *conn, t *slots.Table, r slots.Request, keys slots.Mi
 	case slots.Serve:
 		w.lease.needed = w.lease.needed || r.Write || !t.ReadsWhenDown() // with cluster-allow-reads-when-down, reads need no lease
 		return ""
-	case slots.Moved, slots.Ask:
+	case slots.Ask:
+		w.noteAsk(r.Slot)
+		fallthrough
+	case slots.Moved:
 		return c.scope.redirectError(v, r.Slot, t.Node(to), c.Listener, c.Flags)
 	case slots.TryAgain:
 		return resp.ErrTryAgain

@@ -199,7 +199,7 @@ func (r *scriptRun) route(spec *core.Spec) string {
 	}
 	w, table := r.w, r.w.routed
 	if slot := w.cx.Keys[0].Slot; len(r.keys) == 0 || slot != r.slot {
-		if moving := w.s.slotMoves.holds.All.Load(); moving != nil && moving.Has(slot) {
+		if moving := w.s.slotMoves.holds.All.Load(); moving != nil && moving.Has(slot) || w.writesFrozenKey(spec) {
 			return errNonLocalKey
 		}
 		if now := w.s.table.Load(); !ownsStableSlot(table, slot) || !ownsStableSlot(now, slot) {

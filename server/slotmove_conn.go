@@ -15,6 +15,7 @@ import (
 // slotMoves are the node's slot migrations and the commands that wait for them.
 type slotMoves struct {
 	transfer.Slots
+	open  transfer.OpenSlots
 	holds pausing.Holds
 }
 

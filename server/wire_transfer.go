@@ -67,6 +67,10 @@ func (s *Server) initSlotMigrations(libraries transfer.LibrarySource) {
 		Node: s.bus.node, Host: transferHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping,
 		Libraries: libraries, Brake: s.net.fanout, Standbys: s.repl.primary, Files: &s.aof,
 	})
+	s.slotMoves.open.Init(transfer.OpenOptions{
+		Log: s.log, Node: s.bus.node, Host: openHost{transferHost{s}}, Keys: &s.keyMoves,
+		Brake: s.net.fanout, Files: &s.aof, Tasks: &s.tasks, Stopping: s.life.stopping,
+	})
 }
 
 // migrateHost implements transfer.KeyHost.

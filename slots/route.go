@@ -79,6 +79,9 @@ func (t *Table) Route(r Request, keys Missing) (Verdict, NodeIndex) {
 	return Moved, owner
 }
 
+// AnyMigrating reports whether a slot of this node's shard is migrating key by key.
+func (t *Table) AnyMigrating() bool { return len(t.migrating) > 0 }
+
 // onTheMove decides for a slot that this node is giving away or taking.
 func (t *Table) onTheMove(r Request, owner NodeIndex, keys Missing) (v Verdict, to NodeIndex, decided bool) {
 	primary := t.Node(t.myself).Primary

@@ -15,6 +15,9 @@ const (
 	// All is the commit offset while writes need no replica.
 	All = math.MaxInt64
 
+	// KeepAlive is how often a replica in a synchronous shard repeats its acknowledgement, even while it is busy.
+	KeepAlive = 200 * time.Millisecond
+
 	// nearLag is the most bytes by which a replica can be behind and still count as nearly current.
 	nearLag = 4 << 20
 	// trendPeriod is the shortest time over which the lag is compared.
@@ -53,6 +56,8 @@ type Progress struct {
 	CaughtUp bool
 	// Stalled is for how long it has left a byte unacknowledged, or has not been online.
 	Stalled time.Duration
+	// Silent is for how long it has been online without even repeating an acknowledgement.
+	Silent time.Duration
 	// CatchingUp means that it is far behind, and may close the gap by itself. Writes that waited for it would stop.
 	// A replica that does not gain on the stream is not CatchingUp, because only slower writes let it become current.
 	CatchingUp bool
@@ -92,6 +97,24 @@ type replica struct {
 	awaited int64         // Progress waits for this offset
 	since   time.Duration // from this time on; 0: Progress has not seen it yet
 	trend   lagTrend
+	silence silence
+}
+
+// silence measures the time since a replica's last acknowledgement.
+type silence struct {
+	heard    bool          // since the last call of observe
+	observed time.Duration // the time of that call
+	lasts    time.Duration
+}
+
+// observe counts at most KeepAlive for a late call, because the acknowledgements may be waiting for this node.
+func (s *silence) observe(now time.Duration, online bool) time.Duration {
+	s.lasts += min(now-s.observed, KeepAlive)
+	if s.heard || !online {
+		s.lasts = 0
+	}
+	s.heard, s.observed = false, now
+	return s.lasts
 }
 
 // lagTrend tells whether a replica that is far behind gains on the stream.
@@ -287,6 +310,7 @@ func (l *Link) Receipt(applied, offset int64) bool {
 	if p == nil || p.link != l || offset > l.t.end() {
 		return false
 	}
+	p.silence.heard = true
 	p.acked = max(p.acked, offset)
 	p.applied = max(p.applied, min(applied, offset))
 	return p.required && l.t.advance()
@@ -328,7 +352,8 @@ func (t *Tracker) Progress(now time.Duration) []Progress {
 		}
 		out = append(out, Progress{
 			Name: name, Online: online, CaughtUp: online && p.required && p.acked >= max(p.joinedAt, 1),
-			Stalled: now - p.since, CatchingUp: lag > nearLag && !p.trend.losing, Backlog: p.trend.backlog,
+			Stalled: now - p.since, Silent: p.silence.observe(now, online),
+			CatchingUp: lag > nearLag && !p.trend.losing, Backlog: p.trend.backlog,
 		})
 	}
 	return out

@@ -33,6 +33,12 @@
 // state that the target has. Start at migrate.go. Large values are sent in pieces (migrate_long.go), and only one command at a
 // time may send a key (migrate_flight.go).
 //
+// # Key by key in a synchronous shard
+//
+// [OpenSlots] adds what docs/internals/durability.md describes. A MIGRATE then holds a guard, which freezes the writes to its
+// slot (migrate_guard.go). The source settles a slot whose keys may have copies on the target (open_settle.go), and a majority
+// confirms SETSLOT NODE (open_owner.go). The two sides talk over the cluster bus, so they need no password (open.go).
+//
 // # Locks
 //
 // The mutexes of this package come after the gate and the slot locks, and the mutex of the list of migrations comes before that

@@ -44,6 +44,7 @@ type Keys struct {
 	host     KeyHost
 	repl     *replstate.State
 	stopping <-chan struct{}
+	open     *OpenSlots // set by its Init; nil without a cluster
 
 	flights flights
 	moves   moveConns

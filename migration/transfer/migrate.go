@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"clusternode/cluster"
 	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	keycmd "clusternode/internal/command/keys"
@@ -51,6 +52,8 @@ type migration struct {
 	long    []int       // keys that are sent next, each in pieces
 	piece   []movingKey // the one of them that is being sent; nil: out is
 	follows bool        // the node was a replica already when the command came
+	reached bool        // keys were written to a connection
+	guard   *slotGuard  // nil: writes go on meanwhile
 }
 
 // movingKey is a key on its way.
@@ -80,6 +83,12 @@ func (s *Keys) Migrate(x *core.Ctx, w Executor) {
 			m.keys = append(m.keys, movingKey{key: k})
 		}
 	}
+	m.findMember()
+	if problem := m.beginGuard(); problem != "" {
+		x.W.Error(problem)
+		return
+	}
+	defer m.endGuard()
 	if m.w.InGate() && s.flights.tryClaim(m.keys) != nil {
 		x.W.Error(errAnotherMove)
 		return
@@ -96,15 +105,23 @@ func (s *Keys) Migrate(x *core.Ctx, w Executor) {
 		x.W.SimpleString("NOKEY")
 		return
 	}
+	if problem := m.awaitCommitted(); problem != "" {
+		x.W.Error(problem)
+		return
+	}
 	for try := 1; m.more(); try++ {
 		if try == MigrateAttempts && !m.w.InGate() {
 			defer m.holdWrites()()
 		}
 		if text := m.sendAll(); text != "" {
+			if m.reached {
+				m.doubt()
+			}
 			x.W.Error(text)
 			return
 		}
 		if text := m.conclude(); text != "" {
+			m.doubt()
 			x.W.Error(text)
 			return
 		}
@@ -116,6 +133,21 @@ func (s *Keys) Migrate(x *core.Ctx, w Executor) {
 		}
 	}
 	x.W.OK()
+}
+
+// findMember replaces the address at which the client reaches a member by the one that the nodes use. The client's
+// may exist only outside, as with the published port of a container.
+func (m *migration) findMember() {
+	if m.s.open == nil {
+		return
+	}
+	v, c := m.s.open.view.Load(), m.x.C
+	by := cluster.Entrance{TLS: c.Has(core.ClientTLS), Listener: c.Listener, IPv6: c.Has(core.ClientIPv6)}
+	port, _ := strconv.Atoi(m.call.Port) // no member has port 0
+	secure := m.s.host.Dialer(m.call.Timeout, "tls-cluster").TLS != nil
+	if host, port := v.ClientAddress(v.MemberAnnouncing(by, m.call.Host, port), secure); port != 0 {
+		m.call.Host, m.call.Port = host, strconv.Itoa(port)
+	}
 }
 
 // locked calls f with the slots of the keys locked.
@@ -181,7 +213,10 @@ func (m *migration) land(k *movingKey) { m.s.flights.set(k.id(), false) }
 
 // form is how a key is to be restored.
 func (m *migration) form(k *movingKey) core.Restore {
-	return core.Restore{Asking: m.s.host.ClusterEnabled(), Replace: m.call.Replace || k.sent, OtherFormat: k.other}
+	return core.Restore{
+		Asking: m.s.host.ClusterEnabled(), Replace: m.call.Replace || k.sent, OtherFormat: k.other,
+		AbsoluteTTL: m.guard != nil, // a copy must not outlive the key
+	}
 }
 
 // watch begins to look for changes of a key.
@@ -276,12 +311,7 @@ func (m *migration) arrived(keys []movingKey) {
 				continue
 			}
 			if k.sent { // it was deleted here, and shall not live on there
-				if m.s.host.ClusterEnabled() {
-					m.out = netx.AppendCommand(m.out, "ASKING")
-					m.replies = append(m.replies, -1)
-				}
-				m.out = netx.AppendCommand(m.out, "DEL", string(k.key.Bytes))
-				m.replies = append(m.replies, -1)
+				m.appendDeletion(k)
 				k.sent, k.deleted = false, true
 				continue
 			}
@@ -310,6 +340,8 @@ const (
 
 const errMoveOwner = "ERR The slot changed its owner during MIGRATE. The target may have copies of the keys"
 
+var errReplaced = errors.New("this node may have been replaced")
+
 // send sends what was copied and takes the replies. It returns an error that ends the
 // command. A connection that was kept may have been closed by the other side: then a new one
 // is tried, once. As in Redis, there is no retry after the target has answered a key's first
@@ -325,6 +357,7 @@ func (m *migration) send() string {
 			m.s.host.LogHandshakeFailure("MIGRATE to "+net.JoinHostPort(m.call.Host, m.call.Port)+" failed", err)
 			return errMoveConnect
 		}
+		c.accepted = !fresh
 		if fresh && m.s.host.ClusterEnabled() {
 			reserve.Request(c.nc)
 		}
@@ -344,7 +377,10 @@ func (m *migration) send() string {
 			return "ERR Target instance replied with error: " + safetext.HideArguments(text)
 		}
 		c.nc.Close()
-		if fresh || c.answered || errors.Is(err, os.ErrDeadlineExceeded) {
+		if m.reached {
+			m.doubt()
+		}
+		if fresh || c.answered || errors.Is(err, errReplaced) || errors.Is(err, os.ErrDeadlineExceeded) {
 			return text
 		}
 	}
@@ -375,17 +411,23 @@ func (m *migration) talk(c *moveConn) (text string, err error) {
 			head = netx.AppendCommand(head, "AUTH", string(m.call.Password))
 		}
 	}
-	if c.db != m.call.DB {
+	// If SELECT failed, keys sent behind it would overwrite those of another database. A guard needs any reply first.
+	selects := c.db != m.call.DB || m.guard != nil && !c.accepted
+	if selects {
 		replies++
 		head = netx.AppendCommand(head, "SELECT", strconv.FormatInt(m.call.DB, 10))
 	}
 	_ = c.nc.SetDeadline(time.Now().Add(m.call.Timeout)) // fails on a closed connection: so will the write
-	if c.db != m.call.DB {                               // if SELECT failed, keys sent behind it would overwrite those of another database
+	if selects {
 		if text, err := c.prepare(head, replies); text != "" {
 			return text, err
 		}
 		head, replies = nil, 0
 	}
+	if m.refusesToSend() {
+		return errMoveOwner, errReplaced
+	}
+	m.reached = true
 	sent := make(chan error, 1)
 	go func() { // the other side may answer before it has read everything
 		if m.piece != nil {
@@ -452,6 +494,7 @@ type moveConn struct {
 	addr     string
 	db       int64 // that is selected
 	used     time.Time
+	accepted bool // the target has replied on it before this batch
 	answered bool // the target has replied to a key's first RESTORE in this batch
 }
 

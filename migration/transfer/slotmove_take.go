@@ -61,6 +61,9 @@ func (s *Slots) Establish(x *core.Ctx, c SourceConn) *Import {
 	err := s.beginImport(m)
 	begun := err == nil || onlyUnsaved(err)
 	if err == nil {
+		err = s.awaitClosed(&set)
+	}
+	if err == nil {
 		err = s.clearSlots(&set) // of an earlier time
 	}
 	if err != nil && begun {
@@ -98,11 +101,30 @@ func (s *Slots) beginImport(m *SlotMigration) error {
 		}
 	}
 	for end := time.Now().Add(min(s.patience(), s.timeout.Duration()/2)); ; {
-		err := s.node.Do(func(mach *cluster.Machine, at time.Duration) error { return mach.Import(at, m.source, &m.slots) })
+		err := s.node.Do(func(mach *cluster.Machine, at time.Duration) error {
+			var empty slots.Set
+			for slot := range m.slots.All() {
+				if s.ks.SlotSize(slot) == 0 {
+					empty.Add(slot)
+				}
+			}
+			mach.CloseImporting(at, m.source, &empty)
+			return mach.Import(at, m.source, &m.slots)
+		})
 		if !errors.Is(err, region.ErrKeysKept) || time.Now().After(end) || !netx.Sleep(s.stopping, keptKeysPoll) {
 			return err
 		}
 	}
+}
+
+// awaitClosed waits until no in-sync replica regards the slots as importing. It would keep the keys of a failed import.
+func (s *Slots) awaitClosed(set *slots.Set) error {
+	for end := time.Now().Add(s.patience()); s.node.View().Holds(firstSlot(set)); {
+		if time.Now().After(end) || !netx.Sleep(s.stopping, takePoll/4) {
+			return cluster.ErrMoveBusy
+		}
+	}
+	return nil
 }
 
 // Admit checks a command of the source, which may use only the imported slots. It returns the error to reply with, or "".

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"clusternode/internal/command/errtext"
+	"clusternode/internal/commit"
 	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/netx/reserve"
 	"clusternode/internal/storage/compression"
@@ -276,10 +277,10 @@ func (f *follower) apply(wire *replication.Wire, acks bool) {
 	})
 }
 
-// acknowledge tells the primary each second how far the node is, and at once when
-// it begins. It reconnects when the node is no longer the incarnation named by member, whose acknowledgements do not count.
+// acknowledge tells the primary how far the node is, at once and then at each ackPeriod.
+// It reconnects when the node is no longer the incarnation named by member, whose acknowledgements do not count.
 func (in *Input) acknowledge(connected context.Context, member string) {
-	every := time.NewTimer(time.Second)
+	every := time.NewTimer(in.ackPeriod())
 	defer every.Stop()
 	for {
 		if in.link.node.MemberName() != member {
@@ -294,12 +295,19 @@ func (in *Input) acknowledge(connected context.Context, member string) {
 		in.resyncIfDue(connected)
 		select {
 		case <-every.C:
-			every.Reset(osproc.Aligned(time.Second))
+			every.Reset(in.ackPeriod())
 		case <-in.link.aof.AckDue():
 		case <-connected.Done():
 			return
 		}
 	}
+}
+
+func (in *Input) ackPeriod() time.Duration {
+	if in.link.node.Synchronous() {
+		return osproc.Aligned(commit.KeepAlive)
+	}
+	return osproc.Aligned(time.Second)
 }
 
 // ack sends the offset up to which all is applied and, if the AOF promises that, synced.

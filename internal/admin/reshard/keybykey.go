@@ -109,10 +109,7 @@ func checkNotPinned(from *topology.Node, group []slots.Slot) error {
 
 // checkKeyByKey returns an error if a node would answer SETSLOT MIGRATING with an atomic migration.
 func checkKeyByKey(n *topology.Node) error {
-	switch {
-	case n.Synchronous:
-		return needsAtomicMigration(n, "cluster-durability sync")
-	case n.Setting("archive-url") != "":
+	if n.Setting("archive-url") != "" {
 		return needsAtomicMigration(n, "archive-url")
 	}
 	return nil

@@ -76,7 +76,7 @@ var Specs = []*core.Spec{
 			{Name: "saveconfig", Arity: 2, Flags: clusterAdmin, Blocks: true, Handler: inCluster(clusterSaveConfig)},
 			{Name: "set-config-epoch", Arity: 3, Flags: clusterAdmin, Blocks: true,
 				Handler: inCluster(clusterSetConfigEpoch)},
-			{Name: "setslot", Arity: -4, Flags: clusterAdmin, Blocks: true, Handler: SetSlotHandler(nil)},
+			{Name: "setslot", Arity: -4, Flags: clusterAdmin, Blocks: true, Handler: SetSlotHandler(nil, nil)},
 			{Name: "shards", Arity: 2, Flags: core.Loading | core.Stale, Tips: core.TipsNondeterministic,
 				Handler: inCluster(clusterShards)},
 			{Name: "shared", Arity: -3, Flags: clusterShared, Tips: core.TipsNondeterministic, Blocks: true},

@@ -34,8 +34,18 @@ type SlotMigrator interface {
 	MigrationStep() (done func())
 }
 
-// SetSlotHandler returns the handler of CLUSTER SETSLOT. Without a migrator, it only migrates key by key.
-func SetSlotHandler(migrator SlotMigrator) core.Handler {
+// SlotTransferrer is what CLUSTER SETSLOT needs in a synchronous shard. The caller holds no lock.
+type SlotTransferrer interface {
+	// CommittedKeys counts the keys of a slot, and waits until the in-sync replicas have no others. The error is a reply.
+	CommittedKeys(slot slots.Slot) (int, error)
+	// Transfer has a majority confirm the target as the owner of a slot without keys on the source. It returns when this
+	// node knows that. The error is a reply.
+	Transfer(slot slots.Slot, source, target string) error
+}
+
+// SetSlotHandler returns the handler of CLUSTER SETSLOT. If both arguments are nil, it only migrates key by key between
+// asynchronous shards.
+func SetSlotHandler(migrator SlotMigrator, transferrer SlotTransferrer) core.Handler {
 	return inCluster(func(c *core.Ctx) {
 		c.C.Flags &^= core.ClientMigratedSlot
 		if err := c.Env.Cluster.View().CanSetSlot(); err != nil {
@@ -48,7 +58,7 @@ func SetSlotHandler(migrator SlotMigrator) core.Handler {
 		}
 		call := setSlotCall{Ctx: c, slot: slot}
 		if c.Locker != keyspace.NoLock { // EXEC holds the gate, which migrations and queries need
-			call.migrator = migrator
+			call.migrator, call.transferrer = migrator, transferrer
 		}
 		if err := call.run(); err != nil {
 			c.W.Error(err.Error())
@@ -63,10 +73,11 @@ type machineCall = func(*cluster.Machine, time.Duration) error
 // setSlotCall is one CLUSTER SETSLOT.
 type setSlotCall struct {
 	*core.Ctx
-	migrator SlotMigrator // nil if there is none, or the command cannot wait for it
-	slot     slots.Slot
-	id       string        // the node in the arguments
-	timeout  time.Duration // for the replicas; 0 without TIMEOUT
+	migrator    SlotMigrator    // nil if there is none, or the command cannot wait for it
+	transferrer SlotTransferrer // likewise
+	slot        slots.Slot
+	id          string        // the node in the arguments
+	timeout     time.Duration // for the replicas; 0 without TIMEOUT
 }
 
 const (
@@ -148,11 +159,13 @@ func (c *setSlotCall) migrating() error {
 		c.C.Flags |= core.ClientMigratedSlot
 		return c.migrator.MigrateSlot(c.slot, c.id)
 	}
-	return c.change(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotMigrating(now, c.slot, c.id) })
+	return c.patiently(func() error {
+		return c.change(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotMigrating(now, c.slot, c.id) })
+	})
 }
 
 // importing marks the slot. If it went away moments ago, as with one reshard after another, its old keys are deleted
-// first. Before an atomic migration it does nothing, so an interrupted tool leaves no open slot.
+// first. If the migration is certain to be atomic, it does nothing, so an interrupted tool leaves no open slot.
 func (c *setSlotCall) importing() error {
 	if atomic, err := c.isAtomic(c.id, c.Env.Cluster.View().MyID()); atomic || err != nil {
 		return err
@@ -162,12 +175,27 @@ func (c *setSlotCall) importing() error {
 	if err != nil {
 		return err
 	}
-	return c.changeWithKeys((*cluster.Machine).SetSlotImporting)
+	if c.transferrer == nil || c.Env.Cluster.View().Durability().Async() {
+		return c.changeWithKeys((*cluster.Machine).SetSlotImporting)
+	}
+	return c.patiently(func() error {
+		keys, err := c.transferrer.CommittedKeys(c.slot)
+		if err != nil {
+			return err
+		}
+		return c.change(func(m *cluster.Machine, now time.Duration) error {
+			return m.SetSlotImporting(now, c.slot, c.id, keys)
+		})
+	})
 }
 
 func (c *setSlotCall) node() error {
 	syncImported(c.Ctx, c.slot, c.id)
-	return c.changeWithKeys((*cluster.Machine).SetSlotNode)
+	err := c.changeWithKeys((*cluster.Machine).SetSlotNode)
+	if needed, ok := errors.AsType[cluster.TransferNeeded](err); ok && c.transferrer != nil {
+		return c.transferrer.Transfer(c.slot, needed.Source, c.id)
+	}
+	return err
 }
 
 // isAtomic reports whether the slot moves by an atomic migration. It fails if neither kind of migration is possible.
@@ -189,15 +217,21 @@ func (c *setSlotCall) isAtomic(from, to string) (atomic bool, err error) {
 	return atomic, nil
 }
 
-// changeWithKeys is change for a method that needs the number of keys in the slot. It waits out the errors that end by
-// themselves, because redis-cli gives up after any error. They cannot end during EXEC.
+// changeWithKeys is change for a method that needs the number of keys in the slot.
 func (c *setSlotCall) changeWithKeys(set func(*cluster.Machine, time.Duration, slots.Slot, string, int) error) error {
-	for end := time.Now().Add(importPatience); ; time.Sleep(2 * time.Millisecond) {
+	return c.patiently(func() error {
 		keys := 0
 		stopped(c.Ctx, func() { keys = c.KS.SlotSize(c.slot) })
-		err := c.change(func(m *cluster.Machine, now time.Duration) error { return set(m, now, c.slot, c.id, keys) })
-		temporary := errors.Is(err, cluster.ErrSlotDoomed) || errors.Is(err, cluster.ErrOwnerUnconfirmed)
-		if !temporary || c.Locker == keyspace.NoLock || time.Now().After(end) {
+		return c.change(func(m *cluster.Machine, now time.Duration) error { return set(m, now, c.slot, c.id, keys) })
+	})
+}
+
+// patiently waits out the errors that end by themselves, because redis-cli gives up after any error. They cannot end
+// during EXEC.
+func (c *setSlotCall) patiently(attempt func() error) error {
+	for end := time.Now().Add(importPatience); ; time.Sleep(2 * time.Millisecond) {
+		err := attempt()
+		if !cluster.IsTemporary(err) || c.Locker == keyspace.NoLock || time.Now().After(end) {
 			return err
 		}
 	}

@@ -126,7 +126,7 @@ func (c *Ctx) SendingOf(k *Key) Sending {
 
 // Restore is the form of the command that makes a key on another node.
 type Restore struct {
-	Asking, Replace bool
+	Asking, Replace, AbsoluteTTL bool
 	// OtherFormat writes hash field TTLs in Valkey's format if rdb-version selects Redis', and vice versa.
 	OtherFormat bool
 }
@@ -152,7 +152,13 @@ func (r Restore) appendHead(b []byte, c *Ctx, k *Key, e keyspace.Entry) []byte {
 	if r.Replace {
 		n++
 	}
-	if e.HasExpire() {
+	if r.AbsoluteTTL {
+		n++
+	}
+	switch {
+	case e.HasExpire() && r.AbsoluteTTL:
+		ttl = e.ExpireAt()
+	case e.HasExpire():
 		ttl = max(e.ExpireAt()-c.Now, 1)
 	}
 	var num [20]byte
@@ -168,7 +174,18 @@ func (r Restore) appendTail(b []byte) []byte {
 	if r.Replace {
 		b = AppendBulk(b, []byte("REPLACE"))
 	}
+	if r.AbsoluteTTL {
+		b = AppendBulk(b, []byte("ABSTTL"))
+	}
 	return b
+}
+
+// AppendExpiredRestore appends a RESTORE-ASKING that only deletes a key.
+func AppendExpiredRestore(b, key []byte) []byte {
+	payload := rdb.AppendPayload(nil, nil, rdb.Value{Type: object.TypeString, Enc: keyspace.EncRaw}, rdb.Options{})
+	return AppendCommand(b, [][]byte{
+		[]byte("RESTORE-ASKING"), key, []byte("1"), payload, []byte("REPLACE"), []byte("ABSTTL"),
+	})
 }
 
 // AppendRestore appends the command for a key that exists. The slot is locked.

@@ -15,6 +15,8 @@ import (
 type Holds struct {
 	Writes atomic.Pointer[slots.Set] // nil: none
 	All    atomic.Pointer[slots.Set]
+	// Frozen are migrating slots whose writes wait. Unlike Writes, they do not stop scripts of other slots.
+	Frozen atomic.Pointer[slots.Set]
 	// Promoting is set while the table that makes this replica a primary waits to take effect.
 	Promoting atomic.Bool
 
@@ -68,7 +70,7 @@ func (h *Holds) change(f func()) {
 // callLocked lets those who stand in the lot look again.
 func (h *Holds) callLocked() {
 	h.Lot.Release(ForFailover)
-	if h.Writes.Load() != nil || h.All.Load() != nil || h.Promoting.Load() {
+	if h.Writes.Load() != nil || h.All.Load() != nil || h.Frozen.Load() != nil || h.Promoting.Load() {
 		h.Lot.Hold(ForFailover)
 	}
 }
@@ -90,6 +92,15 @@ func (h *Holds) Between(now, next *slots.Set) {
 	}
 	h.All.Store(next)
 	h.callLocked()
+}
+
+// Freeze replaces Frozen.
+func (h *Holds) Freeze(set *slots.Set) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.Frozen.Swap(set) != set {
+		h.callLocked()
+	}
 }
 
 // SetPromoting starts or ends the wait of commands that the old table would redirect.

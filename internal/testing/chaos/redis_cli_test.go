@@ -21,7 +21,7 @@ import (
 // cliSlots is how many slots of the first shard have keys. redis-cli moves the lowest slots first.
 const cliSlots = 24
 
-// cliTrial runs `redis-cli --cluster` against a cluster whose slots migrate only atomically.
+// cliTrial runs `redis-cli --cluster` against a synchronous cluster, or one whose slots migrate only atomically.
 type cliTrial struct {
 	*Cluster
 	t      *testing.T
@@ -124,7 +124,7 @@ func TestRedisCLIReshards(t *testing.T) {
 	}
 }
 
-// The source becomes a replica with its last slot, and still has that slot's keys when the tool asks for them.
+// The source becomes a replica with its last slot, before the tool has finished.
 func TestRedisCLIDrainsAShard(t *testing.T) {
 	withEachCLI(t, synchronousPlan(t), func(r *cliTrial) {
 		from, to := r.Shards[0], r.Shards[1]
@@ -146,7 +146,7 @@ func TestRedisCLIDrainsAShard(t *testing.T) {
 	})
 }
 
-// Each fault may end the tool. It leaves nothing to repair, so the next reshard works.
+// Each fault may end the tool, and leave a slot open. After the tool's own repair, the next reshard works.
 func TestRedisCLIReshardIsDisturbed(t *testing.T) {
 	testrun.Tier2(t)
 	crash := func(s *Shard) {
@@ -165,23 +165,11 @@ func TestRedisCLIReshardIsDisturbed(t *testing.T) {
 			func(*exec.Cmd) { to.Replica().TakeOver("") },
 		} {
 			r.disturb(from, to, fault)
-			r.awaitMigrations(from.Primary())
+			r.AwaitWhole()
+			r.must("fix", from.Primary().Addr, "--cluster-yes")
 			r.AwaitWhole()
 			r.must(reshardArgs(to.Primary(), from.Primary(), len(r.owned(to.Primary(), to.slots.First)))...)
 			r.AwaitWhole()
 		}
-	})
-}
-
-// awaitMigrations waits for the migration that a killed tool has left running.
-func (r *cliTrial) awaitMigrations(n *Node) {
-	r.until("end of the migrations", func() string {
-		for _, m := range n.Do("CLUSTER", "GETSLOTMIGRATIONS").Elems {
-			at := slices.IndexFunc(m.Elems, func(field reply) bool { return field.Str == "state" })
-			if state := m.Elems[at+1].Str; state != "success" && state != "failed" {
-				return "one is " + state
-			}
-		}
-		return ""
 	})
 }

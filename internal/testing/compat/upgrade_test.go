@@ -206,7 +206,7 @@ func (u *upgrade) crash(s *shard) {
 func (u *upgrade) migrateBothWays(home, away *shard) {
 	w := u.writers[slices.Index(u.shards, home)]
 	kinds := []func(w *writer, from, to *testserver.Server){u.migrateAtomically}
-	if !u.synchronous { // a synchronous shard refuses key-by-key migration
+	if !u.synchronous { // with a member of 0.6.0, a synchronous shard migrates only atomically
 		kinds = append(kinds, u.migrateKeys)
 	}
 	for _, migrate := range kinds {

@@ -32,7 +32,8 @@ type Summary struct {
 	IdmpLimits  uint64 `json:"idmp,omitempty"`
 }
 
-func (s *Summary) sum() uint64 {
+// Sum hashes all fields.
+func (s *Summary) Sum() uint64 {
 	sum := mix(mix(xxh3.HashString(s.Type), uint64(s.ExpireAt)), mix(s.Value+s.FieldTTLs, uint64(s.Size)))
 	if s.Type == "stream" {
 		for _, part := range [...]uint64{s.StreamIDs, s.Groups, s.Consumers, s.Deliveries, s.EntriesRead, s.IdmpLimits} {

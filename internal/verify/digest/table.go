@@ -55,7 +55,7 @@ func (t *Table) Add(r *keyspace.Record) error {
 	t.result.ListBytes += entryBytes + int64(len(name))
 	switch {
 	case t.listed == nil:
-		t.sums[id%Buckets] += mix(id, t.hasher.sum())
+		t.sums[id%Buckets] += mix(id, t.hasher.Sum())
 	case t.result.ListBytes > MaxListBytes:
 		return errLongList
 	default:
@@ -69,7 +69,7 @@ func (t *Table) AddLibrary(name string, code []byte) {
 	id := mix(xxh3.HashString(name), math.MaxUint64) // no database has that number
 	s := Summary{Type: "library", ExpireAt: -1, Value: xxh3.Hash(code)}
 	if t.listed == nil {
-		t.sums[id%Buckets] += mix(id, s.sum())
+		t.sums[id%Buckets] += mix(id, s.Sum())
 	} else if t.listed[id%Buckets] {
 		shown := name[:min(len(name), maxName)]
 		t.result.Listed = append(t.result.Listed, Entry{ID: id, DB: LibraryDB, Key: []byte(shown), Summary: s})
