@@ -83,12 +83,18 @@ func (sh *sharing) askVoters() bool {
 
 // mayAllBeRolledBack reports whether the voters that agree have all just started, and another one may still contradict them.
 func (sh *sharing) mayAllBeRolledBack(agrees func(*node) bool) (undecided bool) {
+	answering := func(n *node) Boot { // a restarted node's answer can arrive before its new record
+		if n == sh.self {
+			return sh.own.boot
+		}
+		return sh.ends[n.id].boot
+	}
 	for _, id := range sh.doc.voters.nodes() {
 		switch n := sh.nodes[id]; {
 		case n == nil:
 		case !agrees(n):
 			undecided = undecided || n != sh.self && !sh.silent(n)
-		case n.rec.Version.Boot == sh.bootOf(n) && (n.rec.verified() || n.rec.directory.saves == 0):
+		case n.rec.Version.Boot == answering(n) && (n.rec.verified() || n.rec.directory.saves == 0):
 			return false
 		}
 	}
