@@ -15,7 +15,7 @@
 #   CLUSTER_SECRET      authenticates the cluster bus in place of the password
 #   CLUSTER_HOST        an address of the host, such as 192.168.1.5, to expose the cluster to other machines;
 #                       it needs CLUSTER_PASSWORD
-#   CLUSTER_DURABILITY  sync for synchronous replication; the default is async
+#   CLUSTER_DURABILITY  async for asynchronous replication; by default a failover loses no acknowledged write
 #   CLUSTER_VALUE_COMPRESSION
 #                       yes to compress idle values in memory; the default is no
 #   CLUSTER_DASHBOARD_PORT_1 through CLUSTER_DASHBOARD_PORT_6
@@ -48,7 +48,7 @@ x-node: &node
     - --cluster-secret
     - ${CLUSTER_SECRET:-}
     - --cluster-durability
-    - ${CLUSTER_DURABILITY:-async}
+    - ${CLUSTER_DURABILITY:-auto}
     - --value-compression
     - ${CLUSTER_VALUE_COMPRESSION:-no}
     - --cluster-node-timeout

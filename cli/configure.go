@@ -18,8 +18,9 @@ shared settings, for which each node then uses its own value again. With
 --reset, they get their default values instead. Both ask for confirmation. Each
 DIRECTIVE is one line of a configuration file.
 
-cluster-shared-users and cluster-shared-functions change only if they are
-given. If a directive is invalid or cannot be shared, nothing is changed.
+cluster-shared-users, cluster-shared-functions and cluster-durability change
+only if they are given. If a directive is invalid or cannot be shared, nothing
+is changed.
 
 It needs fixed voters and an authenticated cluster bus.
 See docs/operate/shared.md.`,

@@ -25,6 +25,9 @@ ports at the addresses that they announce, and warns if this machine cannot.
 It waits until every node reports cluster_state:ok and the replicas have
 connected. With synchronous replication, it also waits until they are in sync.
 
+Replication is synchronous unless the nodes set cluster-durability, or all are
+caches with a maxmemory and an allkeys-* policy. The cluster stores its mode.
+
 A cluster needs three primaries, unless the nodes set cluster-voters. Then one
 primary with two replicas is enough for automatic failover, and create waits
 until the fixed voters are active. A node with cluster-witness yes can replace
@@ -105,12 +108,17 @@ func runCreate(s *session) (any, error) {
 	if err := v.AwaitConnections(&s.Access, v.Nodes, s.out.warning); err != nil {
 		return nil, fmt.Errorf("the cluster exists, but %w", err)
 	}
+	stored, err := v.AwaitStoredMode(&s.Access)
+	if err != nil {
+		return nil, err
+	}
 	if err := v.AwaitInSync(&s.Access); err != nil {
 		return nil, err
 	}
 	if err := s.awaitVoters(v, layout.Voters); err != nil {
 		return nil, err
 	}
+	s.printMode(v, stored)
 	s.out.okf("The cluster of %d nodes is ready. All %d slots are covered.", len(v.Nodes), slots.Count)
 	return checkResult{Nodes: v.Reports(), Problems: []topology.Problem{}}, nil
 }
@@ -266,26 +274,53 @@ func (s *session) awaitVoters(v *topology.View, wanted int) error {
 	return nil
 }
 
-// setDurability applies --durability to all nodes, and to their configuration files.
+// printMode says how a new cluster replicates, and why.
+func (s *session) printMode(v *topology.View, stored topology.StoredMode) {
+	if stored.Mode == "" {
+		return
+	}
+	shards := v.Filter(func(n *topology.Node) bool { return !n.Replica() && !n.Slots.Empty() })
+	async := slices.DeleteFunc(slices.Clone(shards), (*topology.Node).ReplicatesSynchronously)
+	why := "because cluster-durability is set"
+	switch {
+	case stored.Reason == "default" && len(async) == 0:
+		why = "which is the default"
+	case stored.Reason == "cache" && len(async) == len(shards):
+		why = "because all nodes are caches with a maxmemory and an allkeys-* policy"
+	}
+	switch len(async) {
+	case 0:
+		s.out.sayf("Replication is synchronous, %s. A failover loses no acknowledged write.", why)
+	case len(shards):
+		s.out.sayf("Replication is asynchronous, %s. A failover can lose acknowledged writes.", why)
+	default:
+		s.out.sayf("Warning: %d of %d shards replicate asynchronously, because the nodes differ in cluster-durability.",
+			len(async), len(shards))
+	}
+}
+
+// setDurability applies --durability to all nodes, and to their configuration files. The cluster then stores the mode,
+// so a restart undoes it only on a node whose own configuration has another one.
 func (s *session) setDurability(v *topology.View) error {
 	if s.o.durability == "" {
 		return nil
 	}
 	var unsaved []string
 	for _, n := range v.Nodes {
-		if n.Setting("cluster-durability") == s.o.durability {
+		before := n.Setting("cluster-durability")
+		if before == s.o.durability {
 			continue
 		}
 		if _, err := n.Conn.Do("CONFIG", "SET", "cluster-durability", s.o.durability); err != nil {
 			return fmt.Errorf("cannot set cluster-durability, which needs a current release of clusternode on every node: %w", err)
 		}
-		if _, err := n.Conn.Do("CONFIG", "REWRITE"); err != nil {
+		if _, err := n.Conn.Do("CONFIG", "REWRITE"); err != nil && before != "auto" {
 			unsaved = append(unsaved, n.Addr)
 		}
 	}
 	if len(unsaved) > 0 {
-		s.out.sayf("Warning: CONFIG REWRITE failed on %s. Add --cluster-durability %s to the command line there, or a restart undoes the setting.",
-			strings.Join(unsaved, ", "), s.o.durability)
+		s.out.sayf("Warning: CONFIG REWRITE failed on %s. Put --cluster-durability %s on the command line there, "+
+			"or a restart undoes the setting.", strings.Join(unsaved, ", "), s.o.durability)
 	}
 	return nil
 }

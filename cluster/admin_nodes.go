@@ -146,6 +146,7 @@ func (m *Machine) reset(hard bool) {
 	m.lease.carried, m.lease.carriedAt = 0, 0
 	m.resetPinning()
 	m.setLegacy(false)
+	m.storeMode(modeDecision{})
 	if !m.self.primary() {
 		m.noteShardRedundant() // the command asks for the deletion
 		m.out.Emptied = true

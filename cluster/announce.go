@@ -27,7 +27,7 @@ func (m *Machine) announce() {
 		r.machine = c.Autopilot.Machine
 	}
 	r.region.Name, r.region.First = c.Region, c.ActiveRegion
-	r.sync.wanted = c.Synchronous
+	c.announceMode(&r)
 	r.voters, r.witness = c.Voters, c.Witness
 	if r.pilot.AutopilotConfig = c.Autopilot; c.Autopilot.Mode == AutopilotOff {
 		r.pilot = pilotRecord{}

@@ -42,6 +42,7 @@ import (
 //	node-gift      id:epoch:token:slots,... that this node has given away, and nobody may serve yet
 //	node-fences    id:provisional:replaced:epoch,... see epochFence
 //	node-sync      id:hex,... in-sync sets and cluster-durability: see syncRecord.encode
+//	node-mode      version:mode:reason that cluster-durability auto means: see insync_mode.go
 //	node-open-slots slot:state:id,... that this replica's primary is migrating (m) or importing (i)
 //	node-aliases   id:host,... announced hosts that older releases reject on a node's line: see names.go
 //	node-document  hex: the cluster document, see document.append
@@ -76,6 +77,7 @@ const (
 	varAliases   = "node-aliases"
 	varFences    = "node-fences"
 	varSync      = "node-sync"
+	varMode      = "node-mode"
 	varOpenSlots = "node-open-slots"
 
 	varDocument = "node-document"
@@ -132,6 +134,7 @@ func (m *Machine) conf() []byte {
 	b = m.migration.appendConf(b)
 	b = appendConfFences(b, m.order)
 	b = m.sync.appendConf(b)
+	b = m.self.rec.mode.appendConf(b)
 	b = m.appendConfDirectories(b)
 	b = m.voters.appendConf(b)
 	b = appendConfRegions(b, m.order)
@@ -263,6 +266,7 @@ type Saved struct {
 	files   provenance
 	voting  savedVoting
 	pinning pinning
+	mode    modeDecision
 
 	directories map[string]directoryRecord // by node
 	regions     map[string]region.Record   // by node
@@ -390,6 +394,7 @@ func (m *Machine) restore(s *Saved) {
 	}
 	m.self = m.nodes[s.Self]
 	m.self.rec.Claims = slots.Set{}
+	m.self.rec.mode = s.mode
 	for i := range s.Nodes {
 		sn := &s.Nodes[i]
 		m.epochs.current = max(m.epochs.current, sn.Record.ConfigEpoch)

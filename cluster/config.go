@@ -42,7 +42,8 @@ type Config struct {
 	// clock calls 0; only CLUSTER NODES and nodes.conf show it.
 	Wall int64
 
-	Synchronous       bool // cluster-durability sync
+	Durability        Mode // cluster-durability; with 0, the node behaves as release 0.6.0 with async
+	Cache             bool // it has a maxmemory and an allkeys-* policy
 	MinInSyncReplicas int  // cluster-min-in-sync-replicas
 
 	Archive bool // archive-url is set

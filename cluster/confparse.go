@@ -135,6 +135,8 @@ func (s *Saved) parseVars(words []string) error {
 			err = s.parseAliases(value)
 		case name == varSync:
 			err = s.parseSync(value)
+		case name == varMode:
+			s.mode, err = parseConfMode(value)
 		case name == varRegions:
 			err = s.parseRegions(value)
 		case name == varSaves:

@@ -40,6 +40,7 @@
 //	replica_migration.go      moving a spare replica to a primary that has lost its own
 //	restart*.go, files*.go    whether a restarted primary may serve; which of its data counts
 //	restart_loss.go           CLUSTER ACCEPTLOSS, which ends its wait for another node
+//	insync_mode.go            what cluster-durability auto means in this cluster
 //	insync_proof.go           whether the files of a restarted member have every acknowledged write
 //	restart_early.go          when it fails over before it has loaded its data
 //	copies*.go                the facts for package successor; when a restarted replica may be elected

@@ -65,17 +65,6 @@ func (is *inSyncSet) shardSync() *syncRecord {
 	return &is.self.rec.sync
 }
 
-// wantsSync returns a node of this shard that has cluster-durability sync, or nil. Failed nodes count, so that a
-// successor with another configuration does not end the mode.
-func (is *inSyncSet) wantsSync() *node {
-	for _, n := range is.order {
-		if n.rec.sync.wanted && n.rec.Shard == is.self.rec.Shard {
-			return n
-		}
-	}
-	return nil
-}
-
 func (is *inSyncSet) tick() {
 	is.tickLeaving()
 	waitsFor := ""
@@ -110,7 +99,7 @@ func (is *inSyncSet) waitsForVoters() string {
 
 // reviseSet proposes the next version of the set if one is due. It returns what the shard waits for, if anything.
 func (is *inSyncSet) reviseSet() (waitsFor string) {
-	s, wanted := &is.self.rec.sync, is.wantsSync() != nil
+	s, wanted := &is.self.rec.sync, is.wantsSync()
 	switch {
 	case s.on() && !s.members.has(is.incarnation()): // restart recovery has chosen this node
 		is.beginTerm(s.term, s.members.all())
@@ -118,7 +107,7 @@ func (is *inSyncSet) reviseSet() (waitsFor string) {
 	case !s.on():
 		return is.startSync(wanted)
 	case !wanted:
-		is.logf(LogWarning, "No node of this shard has cluster-durability sync: replication becomes asynchronous")
+		is.logf(LogWarning, "This shard has cluster-durability async: replication becomes asynchronous")
 		is.joining = nil
 		is.propose(nil)
 	default:

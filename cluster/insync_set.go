@@ -62,8 +62,10 @@ func withoutID(members []incarnation, id string) []incarnation {
 // syncRecord is the part of a record about synchronous replication. A primary that is demoted keeps its last set while
 // it stays in the shard, for nodes that have not heard of its successor.
 type syncRecord struct {
-	wanted  bool // the node has cluster-durability sync
-	leaving bool // this replica asks to be removed from its primary's set
+	directive Mode
+	cache     bool // Config.Cache
+	wanted    bool // the directive is sync, or it is auto and that is the stored mode
+	leaving   bool // this replica asks to be removed from its primary's set
 
 	term    uint64     // the epoch of the election that made this node the primary
 	counter uint64     // the version of members; 0: the node never had a set
@@ -95,12 +97,18 @@ func (s *syncRecord) termOf(g recency.Generation, saved bool) recency.Term {
 }
 
 // forgetSet keeps only what the node says about itself.
-func (s *syncRecord) forgetSet() { *s = syncRecord{wanted: s.wanted} }
+func (s *syncRecord) forgetSet() {
+	*s = syncRecord{directive: s.directive, cache: s.cache, wanted: s.wanted}
+}
 
 const (
 	syncWanted byte = 1 << iota
 	syncLeaving
 	syncPending
+	syncCache
+
+	// The two bits above those flags hold the directive. Release 0.6.0 ignores them, and syncCache.
+	syncDirectiveShift = 4
 )
 
 // encode returns the value of tagSync, or nil if there is nothing to announce:
@@ -110,8 +118,9 @@ func (s *syncRecord) encode() []byte {
 	if *s == (syncRecord{}) {
 		return nil
 	}
-	b := []byte{0}
-	for flag, set := range map[byte]bool{syncWanted: s.wanted, syncLeaving: s.leaving, syncPending: s.pending} {
+	b := []byte{byte(s.directive) << syncDirectiveShift}
+	flags := map[byte]bool{syncWanted: s.wanted, syncLeaving: s.leaving, syncPending: s.pending, syncCache: s.cache}
+	for flag, set := range flags {
 		if set {
 			b[0] |= flag
 		}
@@ -126,6 +135,7 @@ func (s *syncRecord) encode() []byte {
 func (r *reader) syncRecord() syncRecord {
 	flags := r.byte()
 	return syncRecord{
+		directive: Mode(flags >> syncDirectiveShift & 3), cache: flags&syncCache != 0,
 		wanted: flags&syncWanted != 0, leaving: flags&syncLeaving != 0, pending: flags&syncPending != 0,
 		term: r.uvarint(maxEpoch), counter: r.uvarint(maxCount), members: r.memberList(), former: r.memberList(),
 	}

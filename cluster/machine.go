@@ -60,6 +60,7 @@ type timers struct {
 	lastTick    time.Duration
 	healing     time.Duration // no node is marked FAIL until then, see judge
 	settling    time.Duration // the last change of the membership
+	notCache    time.Duration // the last moment at which the cluster did not look like a cache
 	leaving     time.Duration // since when this replica is due to migrate to an orphaned primary, or 0
 	nextBind    time.Duration // the next full comparison of the claims with the slot table
 	nextReports time.Duration // when failure reports are repeated
@@ -169,6 +170,7 @@ func (m *Machine) Tick(now time.Duration) {
 	m.tickSaveCounter()
 	m.tickRollback()
 	m.tickRestartRecovery()
+	m.reviseMode()
 	m.sync.tick()
 	m.regions.tick()
 	m.tickManualFailover()
@@ -231,6 +233,9 @@ func (m *Machine) Ready() Ready {
 		m.bindClaims()
 		m.updateOpenSlots()
 		m.confirmLosses()
+	}
+	if observe { // the view that first shows cluster_state:ok also shows the mode
+		m.reviseMode()
 	}
 	m.openPinned()
 	m.sharing.advance()

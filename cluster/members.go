@@ -148,6 +148,7 @@ func (m *Machine) mergeRecord(rec *Record, raw []byte) bool {
 	}
 	m.recordChanged(n, &old)
 	m.inheritLegacy(rec)
+	m.adoptMode(rec.mode)
 	return raw != nil // a filtered record is not passed on
 }
 

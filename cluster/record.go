@@ -39,6 +39,7 @@ type Record struct {
 
 	fence epochFence
 	sync  syncRecord
+	mode  modeDecision // empty in recalled records
 	proof commit.Proof // see insync_proof.go; it is not saved
 	loads Position     // Data.File of a replica that is loading; it is not saved
 
@@ -144,6 +145,7 @@ const (
 	tagLineage
 	tagAddresses
 	tagClients
+	tagMode
 )
 
 // Append encodes the record:
@@ -248,6 +250,7 @@ func (r *Record) Append(b []byte) []byte {
 	field(tagLineage, r.lineage.encode())
 	field(tagAddresses, []byte(r.addresses))
 	field(tagClients, r.clients.encode())
+	field(tagMode, r.mode.encode())
 	return b
 }
 
@@ -402,6 +405,8 @@ func (r *Record) setField(tag byte, value []byte) bool {
 		r.fence = f.fence()
 	case tagSync:
 		r.sync = f.syncRecord()
+	case tagMode:
+		r.mode = f.modeDecision()
 	case tagVoters:
 		r.voters = int(f.uvarint(maxVoters))
 	case tagAutopilot:

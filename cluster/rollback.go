@@ -133,7 +133,8 @@ func (m *Machine) resumeRole(last *Record) {
 	m.joinShard(last.Shard)
 	r.ConfigEpoch, r.fence, r.sync, r.WantsReplica = last.ConfigEpoch, last.fence, last.sync, last.WantsReplica
 	r.region.Claims, r.region.Imported = last.region.Claims, last.region.Imported
-	r.sync.wanted, r.sync.leaving = m.cfg.Synchronous, false
+	r.sync.leaving = false
+	m.cfg.announceMode(r)
 	m.epochs.current = max(m.epochs.current, r.ConfigEpoch)
 	m.lease.mustKnow, m.epochs.pending = m.own.seq+1, pendingEpoch{r.ConfigEpoch, m.own.seq + 1}
 	for s := range last.Claims.Without(&last.Incoming) { // as in any restart, it gives up a provisional claim

@@ -301,9 +301,16 @@ func (s *sim) failover(n *simNode, mode FailoverMode) (err error) {
 	return err
 }
 
+func modeOf(synchronous bool) Mode {
+	if synchronous {
+		return ModeSync
+	}
+	return ModeAsync
+}
+
 func (s *sim) setSynchronous(on bool, nodes ...*simNode) {
 	for _, n := range nodes {
-		n.cfg.Synchronous = on
+		n.cfg.Durability = modeOf(on)
 		s.call(n, func(m *Machine) { m.Configure(s.now, n.cfg) })
 	}
 }

@@ -31,7 +31,7 @@ type sim struct {
 	writes bool // there are clients, see write
 
 	clients     *simClients // nil: nodes have no servers, see sim_server_test.go
-	synchronous bool        // Config.Synchronous of each start
+	synchronous bool        // whether each start has cluster-durability sync, see modeOf
 	minInSync   int
 	voters      int         // Config.Voters of each start
 	commands    int         // CLUSTER VOTERS commands under way
@@ -75,6 +75,9 @@ type simOld struct {
 
 // simNode is a place (host and disk) with, while it runs, a machine.
 type simNode struct {
+	directive Mode // replaces sim.synchronous unless it is 0
+	cache     bool // Config.Cache of each start
+
 	i                 int
 	host              string
 	port              int
@@ -227,7 +230,8 @@ func (s *sim) start(i int) {
 		NodeTimeout: cmp.Or(s.nodeTimeout, time.Second), Port: n.port, BusPort: n.port + 10000,
 		RequireFullCoverage: true, AllowReplicaMigration: true,
 		Migration: migration.Replicas{}, MigrationBarrier: 1, Databases: n.databases, Keyspace: n.keyspace,
-		Synchronous: s.synchronous, MinInSyncReplicas: s.minInSync, ValidityFactor: s.validityFactor,
+		Durability: cmp.Or(n.directive, modeOf(s.synchronous)), Cache: n.cache,
+		MinInSyncReplicas: s.minInSync, ValidityFactor: s.validityFactor,
 		Voters: s.voters, Zone: s.placeOf(n).zone, Witness: s.placeOf(n).witness,
 		Region: s.placeOf(n).region, ActiveRegion: s.activeRegion, Lock: s.lockOf(n),
 	}

@@ -19,10 +19,15 @@ type Durability struct {
 	WaitsFor string
 	// Name identifies this run of the node in the replication handshake.
 	Name string
+	// Stored is the same in the whole cluster.
+	Stored StoredMode
 }
 
 // Async reports whether synchronous replication is neither in effect nor requested.
 func (d *Durability) Async() bool { return d.Mode == "async" }
+
+// Wanted reports whether synchronous replication is in effect or about to be.
+func (d *Durability) Wanted() bool { return d.Mode == "sync" || d.Mode == "starting" }
 
 // Durability returns the replication mode of this node's shard. The result must not be changed.
 func (v *View) Durability() *Durability { return &v.durability }
@@ -42,7 +47,7 @@ func (is *inSyncSet) viewDurability(v *View) {
 		d.Mode = "sync"
 	case s.pending && !s.on():
 		d.Mode = "stopping"
-	case s.on() || is.wantsSync() != nil:
+	case s.on() || is.wantsSync():
 		d.Mode = "starting"
 	}
 	for _, i := range withoutID(s.members.all(), primary) {
@@ -51,6 +56,7 @@ func (is *inSyncSet) viewDurability(v *View) {
 			d.Restarted++
 		}
 	}
+	d.Stored = verdictNames[is.self.rec.mode.verdict]
 	is.receipts = is.allowsReceipts()
 	d.Receipts = is.receipts
 	v.durability, v.rule = d, is.rule

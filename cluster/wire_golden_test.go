@@ -82,6 +82,7 @@ func TestGoldenRecords(t *testing.T) {
 		false, true, false, false}})
 	ids := lineage.Lineage("").Continue(lineage.Position{ID: 0x01020304, Offset: 300}, 0x05060708, false)
 	check("lineage", Record{lineage: lineageRecord{ids, 3, true}})
+	check("mode", Record{sync: syncRecord{directive: ModeAuto, cache: true}, mode: modeDecision{300, asyncForCache}})
 	check("in-sync", Record{sync: syncRecord{
 		wanted: true, pending: true, term: 300, counter: 7,
 		members: listOf([]incarnation{{goldenA, goldenVersion.Boot}, {goldenB, Boot{Counter: 5, Nonce: 6}}}),

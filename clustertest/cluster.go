@@ -29,7 +29,8 @@ type Options struct {
 	// NodeTimeout is cluster-node-timeout: a primary that is silent for so long is replaced. Default 1 s.
 	NodeTimeout time.Duration
 	Directives  []string // more of redis.conf, as on the command line: "--maxmemory", "10mb"
-	// Synchronous sets cluster-durability sync, so that no failover loses an acknowledged write.
+	// Synchronous sets cluster-durability sync, so that no failover loses an acknowledged write. That is also the
+	// default, unless Directives make the cluster a cache, or have "--cluster-durability", "async".
 	Synchronous bool
 	// Voters is cluster-voters: 3 or 5 fixed voters elect new primaries, so that one shard can fail over. Default 0: the primaries vote.
 	Voters int
@@ -64,10 +65,13 @@ func Start(t TB, o Options) *Cluster {
 	if err != nil {
 		t.Fatalf("clustertest: %v", err)
 	}
+	if o.Synchronous {
+		o.Directives = append(slices.Clone(o.Directives), "--cluster-durability", "sync")
+	}
 	c := &Cluster{t: t, c: chaos.Start(t, chaos.Plan{
 		Server: testserver.Binary{Name: "clusternode", Path: self}, Inside: []string{"env", nodeMark + "=" + strconv.Itoa(os.Getpid())},
 		Primaries: cmp.Or(o.Primaries, 3), Replicas: o.Replicas, Timeout: cmp.Or(o.NodeTimeout, time.Second), Args: o.Directives,
-		Synchronous: o.Synchronous, Voters: o.Voters, Witnesses: o.Witnesses,
+		AsConfigured: true, Voters: o.Voters, Witnesses: o.Witnesses,
 	})}
 	for _, n := range c.c.Nodes {
 		c.nodes = append(c.nodes, &Node{n: n, cluster: c})

@@ -15,8 +15,9 @@ var clusterTable = []row{
 	yesNo("cluster-require-full-coverage", true).shared(),
 	yesNo("cluster-allow-reads-when-down", false).shared(),
 	yesNo("cluster-allow-pubsubshard-when-down", true).shared(),
-	choice("cluster-durability", "async", "async", "sync").shared().
-		extension("With `sync`, a primary replies when its in-sync replicas have the write. See [Synchronous replication](../data/durability.md)."),
+	choice("cluster-durability", "auto", "auto", "async", "sync").shared().
+		extension("With `sync`, a primary replies when its in-sync replicas have the write. " +
+			"`auto` is the cluster's [stored mode](../data/durability.md#the-default-mode): `sync`, except in a cache."),
 	integer("cluster-min-in-sync-replicas", 0, 0, 31).shared().
 		extension("The replicas that each write needs. A shard with fewer in sync refuses writes with NOREPLICAS."),
 	integer("cluster-voters", 0, 0, maxInt32).fixed().checked(voterCount).

@@ -10,7 +10,7 @@
 #
 #   CLUSTER_PASSWORD    the password of clients and replicas; by default there is none
 #   CLUSTER_SECRET      authenticates and encrypts the cluster bus; required with a password
-#   CLUSTER_DURABILITY  sync for synchronous replication; the default is async
+#   CLUSTER_DURABILITY  async for asynchronous replication; by default a failover loses no acknowledged write
 #   CLUSTER_VALUE_COMPRESSION
 #                       yes to compress idle values in memory; the default is no
 #
@@ -45,7 +45,7 @@ services:
       - --cluster-node-timeout
       - "5000"
       - --cluster-durability
-      - ${CLUSTER_DURABILITY:-async}
+      - ${CLUSTER_DURABILITY:-auto}
       - --value-compression
       - ${CLUSTER_VALUE_COMPRESSION:-no}
       - --appendonly

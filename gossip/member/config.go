@@ -2,6 +2,7 @@ package member
 
 import (
 	"math"
+	"strings"
 	"time"
 
 	"clusternode/cluster"
@@ -44,15 +45,22 @@ func (b *Member) config() cluster.Config {
 		RequireFullCoverage: c.Bool("cluster-require-full-coverage"), AllowReadsWhenDown: c.Bool("cluster-allow-reads-when-down"),
 		AllowReplicaMigration: c.Bool("cluster-allow-replica-migration"), ReplicaNoFailover: c.Bool("cluster-replica-no-failover"),
 		ValidityFactor: int(c.Int("cluster-replica-validity-factor")), ReplicaPing: time.Duration(c.Int("repl-ping-replica-period")) * time.Second,
-		Archive:     c.String("archive-url") != "",
-		Synchronous: c.String("cluster-durability") == "sync", MinInSyncReplicas: int(c.Int("cluster-min-in-sync-replicas")),
-		Region: c.String("cluster-region"), ActiveRegion: c.String("cluster-active-region"),
+		Archive:    c.String("archive-url") != "",
+		Durability: modes[c.String("cluster-durability")], Cache: b.isCache(),
+		MinInSyncReplicas: int(c.Int("cluster-min-in-sync-replicas")),
+		Region:            c.String("cluster-region"), ActiveRegion: c.String("cluster-active-region"),
 		Voters: b.voters, Witness: b.witness, Autopilot: b.autopilotConfig(),
 		Migration: migration.Replicas{}, MigrationBarrier: int(c.Int("cluster-migration-barrier")),
 
 		ManualFailoverTimeout: b.manualFailoverTimeout(),
 		BlacklistTTL:          time.Duration(min(c.Int("cluster-blacklist-ttl"), math.MaxInt32)) * time.Second,
 	}
+}
+
+var modes = map[string]cluster.Mode{"auto": cluster.ModeAuto, "async": cluster.ModeAsync, "sync": cluster.ModeSync}
+
+func (b *Member) isCache() bool {
+	return b.cfg.Int("maxmemory") > 0 && strings.HasPrefix(b.cfg.String("maxmemory-policy"), "allkeys-")
 }
 
 func (b *Member) manualFailoverTimeout() time.Duration {

@@ -38,7 +38,16 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 	if err := b.node.SaveError(); err != nil {
 		f.NodesConfError = err.Error()
 	}
-	return &health.Report{Findings: f.Findings(), Shard: v.MyShardID(), Setting: b.cfg.String, Digests: func() map[string]string {
+	setting := func(name string) string {
+		switch value := b.cfg.String(name); {
+		case name != "cluster-durability" || value != "auto":
+			return value
+		case d.Wanted(): // auto conflicts with no explicit value, so it is compared by what it means here
+			return "sync"
+		}
+		return "async"
+	}
+	compared := func() map[string]string {
 		if v.KnownNodes() == 1 && v.Table.Assigned() == 0 { // it has joined no cluster yet
 			return nil
 		}
@@ -51,7 +60,8 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 			delete(all, "archive")
 		}
 		return all
-	}}
+	}
+	return &health.Report{Findings: f.Findings(), Shard: v.MyShardID(), Setting: setting, Digests: compared}
 }
 
 // NotReady adds what the cluster knows to the facts of a node, and says why it is not ready, or returns "".
@@ -61,7 +71,7 @@ func (b *Member) NotReady(f *health.Facts) string {
 	if v.IsReplica() && !f.Replica { // the facts are older than the view
 		f.Replica, f.Link.Up = true, false
 	}
-	f.Synchronous, f.InSync = d.Mode == "sync" || d.Mode == "starting", d.Member
+	f.Synchronous, f.InSync = d.Wanted(), d.Member
 	f.Standby.Is = v.Regions().Self.Standby
 	f.Directory, f.CannotVote = b.directory(), slices.Contains(v.Voters().Abstaining, v.MyID())
 	if why := v.Autopilot().NotReady; why != "" {

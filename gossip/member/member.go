@@ -139,7 +139,8 @@ func (b *Member) hookDirectives() {
 		"cluster-replica-validity-factor", "repl-ping-replica-period", "cluster-migration-barrier", "tls-port", "cluster-announce-tls-port",
 		"cluster-announce-client-ipv4", "cluster-announce-client-ipv6",
 		"cluster-announce-client-port", "cluster-announce-client-tls-port",
-		"availability-zone", "cluster-region", "cluster-durability", "cluster-min-in-sync-replicas", "archive-url")
+		"availability-zone", "cluster-region", "cluster-durability", "cluster-min-in-sync-replicas", "archive-url",
+		"maxmemory", "maxmemory-policy")
 	b.cfg.Hook("bind-source-addr", func() error { return b.node.SetSourceAddr(b.cfg.String("bind-source-addr")) })
 	b.cfg.Hook("cluster-link-sendbuf-limit", func() error {
 		b.node.SetSendLimit(b.cfg.Int("cluster-link-sendbuf-limit"))

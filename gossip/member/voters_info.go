@@ -58,6 +58,10 @@ func VotingMetrics() []metrics.Item[*Voting] {
 		text("cluster_node_addresses", func(s *Voting) string { return s.nodeAddresses() }).
 			Saying("`ID HOST PORT TLS_PORT` at which this node connects to each member that has addresses for " +
 				"clients, about 30 bytes each. A missing port is 0."),
+		text("cluster_stored_durability", func(s *Voting) string { return s.view.Durability().Stored.Mode }).
+			Saying("What `cluster-durability auto` means: `sync`, `async`, or `none` before that is decided."),
+		text("cluster_stored_durability_reason", func(s *Voting) string { return s.view.Durability().Stored.Reason }).
+			Saying("`default`, `cache` or `chosen`."),
 		labeled("cluster_voters_state", "State of the fixed voters, as a label.", "state", func(s *Voting) []string { return []string{s.State} }),
 		labeled("cluster_critical_zone", "An availability zone that is a single point of failure.", "zone", func(s *Voting) []string { return s.criticalZones }),
 	}

@@ -143,8 +143,8 @@ type Plan struct {
 }
 
 // NewPlan compares the wanted settings with the shared ones. A switch is never unset, because leaving it out of a list
-// must not end the sharing of users or libraries. With reset, the other settings get their default values and stay shared,
-// except those in unset.
+// must not end the sharing of users or libraries. cluster-durability stays too, unless it is in unset. With reset, the
+// other settings get their default values and stay shared, except those in unset.
 func NewPlan(v *topology.View, wanted map[string]string, reset bool, unset []string) (*Plan, error) {
 	p := &Plan{Set: maps.Clone(wanted), Unset: []string{}, node: v.SharingNode()}
 	current, err := p.node.SharedSettings()
@@ -155,6 +155,7 @@ func NewPlan(v *topology.View, wanted map[string]string, reset bool, unset []str
 		_, named := wanted[name]
 		switch d := config.Lookup(name); {
 		case named, name == topology.UsersSwitch, name == topology.FunctionsSwitch:
+		case name == "cluster-durability" && !slices.Contains(unset, name):
 		case reset && d != nil && d.Shareable() && !slices.Contains(unset, name):
 			p.Set[name] = d.Default()
 			p.Removes = p.Removes || d.Default() != current[name]

@@ -105,7 +105,11 @@ sentinels instead of a cluster. The sentinels share the nodes' address,
 password, TLS and log settings, and take the next metrics ports. Other
 directives apply only to the nodes, and cluster and dashboard directives are
 refused. With --dir, the last primary is the primary again after a restart.`,
-		Example: "clusternode local --all\nclusternode local --dir data --maxmemory 100mb --requirepass secret\nclusternode local --cluster-durability sync\nclusternode local --primaries 1 --replicas 2 --cluster-voters 3\nclusternode local --tenant jobs --tenant cache\nclusternode local --search\nclusternode local --proxy\nclusternode local --sentinel",
+		Example: "clusternode local --all\nclusternode local --dir data --maxmemory 100mb --requirepass secret\n" +
+			"clusternode local --cluster-durability async\n" +
+			"clusternode local --primaries 1 --replicas 2 --cluster-voters 3\n" +
+			"clusternode local --tenant jobs --tenant cache\n" +
+			"clusternode local --search\nclusternode local --proxy\nclusternode local --sentinel",
 	}
 	c.Flags().AddGoFlagSet(localFlags(new(localOptions)))
 	return c

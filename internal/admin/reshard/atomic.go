@@ -113,7 +113,7 @@ func (m *Mover) retryUntilTargetIsSynchronous(to *topology.Node, migrate func() 
 	for refusals := 1; ; refusals++ {
 		err := migrate()
 		refused := err != nil && strings.Contains(err.Error(), "but the target does not yet")
-		tooEarly := refused && to.Setting("cluster-durability") == "sync"
+		tooEarly := refused && to.WantsSync()
 		if !tooEarly || refusals > waits || !m.Access.Backoff(refusals) {
 			return err
 		}

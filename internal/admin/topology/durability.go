@@ -57,6 +57,47 @@ func (n *Node) Setting(name string) string {
 	return value
 }
 
+// ReplicatesSynchronously asks the node whether its shard is synchronous, or about to be.
+func (n *Node) ReplicatesSynchronously() bool {
+	return client.InfoField(n.ReplicationInfo(), "cluster_durability") != ""
+}
+
+// WantsSync reports whether the node asks for synchronous replication, by its directive or its cluster's stored mode.
+// A node that has not heard of that mode yet counts too.
+func (n *Node) WantsSync() bool {
+	directive := n.Setting("cluster-durability")
+	return directive == "sync" || directive == "auto" && n.storedMode().Mode != "async"
+}
+
+// StoredMode is what cluster-durability auto means in a cluster. It is empty for a server that stores no mode.
+type StoredMode struct{ Mode, Reason string }
+
+func (n *Node) storedMode() StoredMode {
+	const field = "cluster_stored_durability"
+	info := n.infoSection("cluster")
+	return StoredMode{client.InfoField(info, field), client.InfoField(info, field+"_reason")}
+}
+
+// AwaitStoredMode waits until the nodes of a new cluster agree on its mode. It returns at once if one stores none.
+func (v *View) AwaitStoredMode(s *Access) (stored StoredMode, err error) {
+	err = s.Await(SettleLimit, func() (err error) {
+		for i, n := range v.Alive() {
+			own := n.storedMode()
+			if i == 0 || own.Mode == "" {
+				stored = own
+			}
+			if own.Mode == "" {
+				return nil
+			}
+			if own.Mode == "none" || own != stored {
+				err = fmt.Errorf("%s has not stored the cluster's cluster-durability yet", n.Addr)
+			}
+		}
+		return err
+	})
+	return stored, err
+}
+
 // AwaitInSync waits until the nodes of synchronous shards are members of their sets.
 func (v *View) AwaitInSync(s *Access) error {
 	return s.Await(SettleLimit, func() error {

@@ -148,8 +148,8 @@ func (v *View) RegionRisks(name string) (risks []string) {
 	if count := below(1); count > 0 {
 		risks = append(risks, fmt.Sprintf("%s will have no replica in region %s, and so no automatic failover.", errtext.Count(count, "shard"), name))
 	}
-	settings := nodes[0].settings([]string{"cluster-durability", "cluster-min-in-sync-replicas", "min-replicas-to-write"})
-	if settings["cluster-durability"] != "sync" {
+	settings := nodes[0].settings([]string{"cluster-min-in-sync-replicas", "min-replicas-to-write"})
+	if !nodes[0].Synchronous {
 		delete(settings, "cluster-min-in-sync-replicas")
 	}
 	for _, directive := range []string{"cluster-min-in-sync-replicas", "min-replicas-to-write"} {

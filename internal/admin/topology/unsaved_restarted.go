@@ -11,7 +11,7 @@ import (
 )
 
 // changesItself has the directives that differ after a restart or an upgrade although nobody has set them.
-var changesItself = []string{"replicaof", "slaveof", "import-mode", health.VersionSetting}
+var changesItself = []string{"replicaof", "slaveof", "import-mode", "cluster-durability", health.VersionSetting}
 
 // LostIn describes what a node no longer has after its restart. It shows no passwords.
 func (before Volatile) LostIn(n *Node) (lost []string) {

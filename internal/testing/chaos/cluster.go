@@ -27,7 +27,7 @@ type Plan struct {
 	Args        []string      // more directives
 	Eviction    bool          // the first shard has a maxmemory that WideLoad exceeds
 	Compression bool          // each shard holds twice its maxmemory, see ballast.go; not with Eviction
-	Synchronous bool          // cluster-durability sync
+	Synchronous bool          // the nodes have the default mode; otherwise they get cluster-durability async
 	Plain       bool          // clients send no WAIT, and trust every reply
 	Settings    bool          // each node includes a file with directives, see Restarts
 	Volumes     bool          // each node keeps its files on a small file system of its own, which can be filled
@@ -38,6 +38,8 @@ type Plan struct {
 	Tenants     bool          // the nodes have the secret and the Password that AddTenant needs; only with Voters and Proxy
 	Zones       bool          // the first nodes of all shards share an availability zone, the second ones another, and so on
 	Standbys    int           // further replicas of each primary, in the region west; needs Apart, see regions.go
+
+	AsConfigured bool // Args alone decide the mode, and Start sets Synchronous accordingly
 
 	Releases map[string]testserver.Binary // what some nodes run instead of Server, by their names
 	hostArgs func(host) []string          // more directives for the node on a host; may be nil
@@ -81,6 +83,9 @@ func Start(t testserver.TB, p Plan) *Cluster {
 		c.Nodes = append(c.Nodes, c.startNode(nil, fmt.Sprintf("witness%d", i+1)))
 	}
 	c.form()
+	if p.AsConfigured {
+		c.Synchronous = c.Nodes[0].info("cluster_durability") != ""
+	}
 	if p.Standbys > 0 {
 		c.startRegions()
 	}
@@ -127,7 +132,11 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 		"--cluster-enabled", "yes", "--cluster-node-timeout", strconv.FormatInt(c.Timeout.Milliseconds(), 10),
 		"--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes", "--protected-mode", "no",
 	}, c.Args...)}
-	if c.Synchronous {
+	switch {
+	case c.AsConfigured || c.Server.Name != ours && !c.Synchronous:
+	case !c.Synchronous:
+		opts.Args = append(opts.Args, "--cluster-durability", "async")
+	case c.Server.Name != ours || len(c.Releases) > 0: // it is not the default of 0.6.0
 		opts.Args = append(opts.Args, "--cluster-durability", "sync")
 	}
 	if c.Voters != 0 {
