@@ -44,6 +44,9 @@ type cell struct {
 	num  atomic.Int64          // a copy of val.num, for readers in a hurry
 	val  atomic.Pointer[Value] // the value is immutable
 	uses atomic.Uint32         // a Use: how the program uses it
+
+	named  atomic.Bool // a file or the command line has the directive
+	shared atomic.Bool // Config.overrides has it
 }
 
 // Use is how the program uses a directive, as bits.

@@ -235,6 +235,7 @@ func (l *loader) set(d *Directive, words []string, o origin) error {
 	}
 	l.c.put(d, v)
 	l.c.origins[d.index] = o
+	l.c.cells[d.index].named.Store(true)
 	return nil
 }
 

@@ -146,6 +146,9 @@ func (c *Config) Override(values []Pair, prepareAOF func(on bool) error) (failed
 		delete(staged, byName[refusal.Arg])
 	}
 	maps.DeleteFunc(c.overrides, func(d *Directive, o override) bool { return !listed[d] && c.value(d).equal(o.own) })
+	for _, d := range Directives {
+		c.cells[d.index].shared.Store(listed[d])
+	}
 	return failed
 }
 

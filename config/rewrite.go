@@ -77,7 +77,11 @@ func (c *Config) rewritten(old string) string {
 		if d.flags&sensitive != 0 { // An included file must not bring back a rotated secret.
 			p.dropBeforeInclude(d)
 		}
-		p.replace(d, d.codec.lines(d.Name, v, d.def))
+		lines := d.codec.lines(d.Name, v, d.def)
+		if d.endsDefaultPersistence() && !c.cells[d.index].named.Load() && v.equal(d.def) {
+			lines = nil
+		}
+		p.replace(d, lines)
 	}
 	c.rewriteUsers(p)
 	return p.text()

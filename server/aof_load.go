@@ -37,7 +37,7 @@ type aofLoad struct {
 	marked  bool                // they have JSON commands of Redis or Valkey
 }
 
-// loadAOFAtStart loads the files of the AOF or the import log, and lets the node write on. before is as for
+// loadAOFAtStart loads the files of the AOF or the write log, and lets the node write on. before is as for
 // loadDumpAtStart.
 func (s *Server) loadAOFAtStart(load *appendonly.Load, format retained.Format, before func() error) {
 	l := &aofLoad{s: s, load: load, format: format, view: s.snaps.StartLoading(false, load.Size())}
@@ -48,7 +48,7 @@ func (s *Server) loadAOFAtStart(load *appendonly.Load, format retained.Format, b
 		case err != nil:
 			s.fail(err)
 		default:
-			s.loadedAtStart(l.view, before)
+			s.loadedAtStart(l.view, before, nil)
 		}
 	})
 }
@@ -97,7 +97,9 @@ func (l *aofLoad) serve() error {
 	}
 	s.ks.Gate(func() {
 		err = s.afterLoad(&snapshot.LoadResult{ReplID: place.ID, ReplOffset: place.Offset, StreamDB: l.db, Differs: l.differs})
-		s.snaps.MarkSaved()
+		if l.format == retained.AOF { // the RDB file lacks what a write log has replayed
+			s.snaps.MarkSaved()
+		}
 		l.load.Attach()
 	})
 	s.replayed()

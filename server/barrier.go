@@ -99,9 +99,7 @@ func (w *worker) forwardStream() {
 	}
 	// Only a loop syncs the file itself, because all clients of its round share that fsync.
 	if s.aof.HoldsReplies() && (w.l != nil || !s.aof.Strict()) {
-		if file := s.aof.Current(); file != nil {
-			file.WriteHere()
-		}
+		s.aof.WriteHere()
 	}
 	s.repl.Stream.WakeBehind(end)
 }

@@ -95,7 +95,7 @@ func (s *Server) reconcileInherited() {
 func (s *Server) noteGainedSlots(known *slots.Set) {
 	before := *known
 	*known = *s.shardSlots()
-	if s.aof.imports.On() { // it has the keys, and requests one save after the last import
+	if s.aof.writeLog.HasImports() { // it has the keys, and requests one save after the last import
 		return
 	}
 	for slot := range known.Without(&before) {

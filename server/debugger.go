@@ -20,7 +20,7 @@ func (s *Server) PauseCron(paused bool) {
 
 // FeedReplicas implements debugcmd.Debugger.
 func (s *Server) FeedReplicas(command []byte) error {
-	if s.aof.Current() != nil {
+	if s.aof.Current() != nil || s.aof.writeLog.On() {
 		// The AOF is written from the replication stream, and would not load with an unknown command.
 		return errors.New("DEBUG REPLICATE requires appendonly no, because the command would also be written to the AOF")
 	}
@@ -70,6 +70,7 @@ func (s *Server) reloadAOF() error {
 		s.scripting.functions.Set(nil)
 		s.snaps.SetIndexes("")
 		s.tracking.InvalidateAll(nil)
+		s.aof.writeLog.Reset("") // its base waits for the end of the load
 	})
 	if err = l.files(); err == nil {
 		s.ks.Gate(s.snaps.MarkSaved)

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -61,11 +62,20 @@ func startNode(t testing.TB, goroutines bool, directives ...string) *testNode {
 	return startNodeOn(t, nil, goroutines, directives...)
 }
 
+// defaultPersistence among the directives starts a node without save "".
+const defaultPersistence = "--default-persistence"
+
 // startNodeOn starts a node with files of its own; nil: the system's.
 func startNodeOn(t testing.TB, files vfs.FS, goroutines bool, directives ...string) *testNode {
 	path := filepath.Join(t.TempDir(), "s")
 	cfg := config.New()
-	_, err := cfg.Load(append([]string{"--port", "0", "--unixsocket", path, "--enable-debug-command", "yes", "--io-threads", "2", "--save", "", "--dir", t.TempDir()}, directives...), strings.NewReader(""))
+	args := []string{"--port", "0", "--unixsocket", path, "--enable-debug-command", "yes", "--io-threads", "2"}
+	if at := slices.Index(directives, defaultPersistence); at >= 0 {
+		directives = slices.Delete(slices.Clone(directives), at, at+1)
+	} else {
+		args = append(args, "--save", "")
+	}
+	_, err := cfg.Load(slices.Concat(args, []string{"--dir", t.TempDir()}, directives), strings.NewReader(""))
 	require.NoError(t, err)
 	s, err := New(Options{Config: cfg, Log: redislog.New(redislog.Options{Level: redislog.Warning, Out: testWriter{t}}), Goroutines: goroutines, FS: files})
 	require.NoError(t, err)

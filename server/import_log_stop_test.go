@@ -23,7 +23,7 @@ func TestOlderSaveDoesNotReplaceAStoppedImportLog(t *testing.T) {
 	migrateAtomically(t, source, target, "c")
 	log.Writes.Fails.Store(true)
 	require.Equal(t, "+OK", target.do("SET", "a", "x"))
-	poll.Until(t, func() bool { return !target.s.aof.imports.On() })
+	poll.Until(t, func() bool { return !target.s.aof.writeLog.On() })
 	log.Writes.Fails.Store(false)
 	endSave()
 	poll.Contains(t, "rdb_bgsave_in_progress:0", func() string { return target.do("INFO", "persistence") })

@@ -142,7 +142,7 @@ func TestSaveEndsTheImportLog(t *testing.T) {
 	require.Equal(t, "+OK", target.do("CLUSTER", "SETSLOT", slotText("b"), "NODE", target.id()))
 	require.Equal(t, "+OK", target.do("SAVE"))
 	require.NoDirExists(t, target.importLog())
-	require.False(t, target.s.aof.imports.On())
+	require.False(t, target.s.aof.writeLog.On())
 
 	migrateByKey(t, source, target, "c") // the next import has a new log, which a restart continues
 	crashAndStart(t, target)
@@ -220,7 +220,7 @@ func TestImportFailsWithoutADisk(t *testing.T) {
 	fs.Writes.Fails.Store(true)
 	poll.Until(t, func() bool {
 		require.Equal(t, "+OK", target.do("SET", "a", "writes continue"))
-		return !target.s.aof.imports.On()
+		return !target.s.aof.writeLog.On()
 	}, "the log stops")
 	fs.Writes.Fails.Store(false)
 	migrateAtomically(t, source, target, "c")
@@ -275,7 +275,7 @@ func TestImportLogOutlivesASaveToAnotherFile(t *testing.T) {
 	migrateAtomically(t, source, target, "b")
 	require.Equal(t, "+OK", target.do("CONFIG", "SET", "dbfilename", "copy.rdb"))
 	require.Equal(t, "+OK", target.do("SAVE"))
-	require.False(t, target.s.aof.imports.On())
+	require.False(t, target.s.aof.writeLog.On())
 	crashAndStart(t, target)
 	target.eventually(t, `$"saved"`, "GET", "b")
 }

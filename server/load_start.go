@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/osproc"
 	"clusternode/keyspace"
+	"clusternode/replication"
 )
 
 // At the start the dump file is loaded beside the empty databases, while clients
@@ -38,12 +39,12 @@ func (s *Server) loadAtStart() {
 		// the file on means to lose nothing.
 		s.loadDumpAtStart(load.CreateBase)
 	default:
-		s.aof.imports.Discard("the node started with appendonly yes and ignored its import log")
+		s.aof.writeLog.Discard("the node started with appendonly yes and ignored its write log")
 		s.loadAOFAtStart(load, retained.AOF, nil)
 	}
 }
 
-// loadDumpAtStart loads the dump file, if there is one, or the import log that supersedes it. before, which may be nil,
+// loadDumpAtStart loads the dump file, if there is one, or the write log that supersedes it. before, which may be nil,
 // does what has to be done between that and the first client.
 func (s *Server) loadDumpAtStart(before func() error) {
 	beginLoad := func() {
@@ -57,7 +58,7 @@ func (s *Server) loadDumpAtStart(before func() error) {
 			return nil
 		}
 	}
-	switch load, err := s.aof.imports.Open(); {
+	switch load, err := s.aof.writeLog.Open(); {
 	case err != nil:
 		s.fail(err)
 		return
@@ -71,10 +72,10 @@ func (s *Server) loadDumpAtStart(before func() error) {
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && before == nil:
 		s.repl.link.Retained().KeepUnloaded(retained.AOF, true)
-		s.startServing(nil)
+		s.startServing(nil, nil)
 	case errors.Is(err, fs.ErrNotExist):
 		l := s.snaps.StartLoading(false, 0)
-		s.tasks.Go(func() { s.loadedAtStart(l, before) })
+		s.tasks.Go(func() { s.loadedAtStart(l, before, nil) })
 	case err != nil:
 		s.fail(errtext.Phrase("Fatal error loading the DB: %v. Exiting.", config.Reason(err)))
 	default:
@@ -87,7 +88,11 @@ func (s *Server) loadDumpAtStart(before func() error) {
 				end, _ := snapshot.ReadHeader(f)
 				l.SetEnd(end)
 			}
-			err := activity.FileErr(func() error { return s.loadDump(l, f) })
+			var loaded *replication.Cursor
+			err := activity.FileErr(func() (err error) {
+				loaded, err = s.loadDump(l, f)
+				return err
+			})
 			if errors.Is(err, errtext.ErrStopping) {
 				return
 			}
@@ -99,39 +104,45 @@ func (s *Server) loadDumpAtStart(before func() error) {
 				return
 			}
 			osproc.DropCache(f)
-			s.loadedAtStart(l, before)
+			s.loadedAtStart(l, before, loaded)
 		})
 	}
 }
 
-// loadedAtStart lets clients in when the data is there.
-func (s *Server) loadedAtStart(l *snapshot.Loading, before func() error) {
+// loadedAtStart lets clients in when the data is there. dump is as for appendonly.WriteLog.Start.
+func (s *Server) loadedAtStart(l *snapshot.Loading, before func() error, dump *replication.Cursor) {
 	if before != nil {
 		if err := activity.FileErr(before); err != nil {
 			s.fail(err)
 			return
 		}
 	}
-	s.startServing(l)
+	s.startServing(l, dump)
 }
 
-// loadDump loads the file and makes it the node's data.
-func (s *Server) loadDump(l *snapshot.Loading, f io.Reader) error {
+// loadDump loads the file and makes it the node's data. It returns the argument of appendonly.WriteLog.Start.
+func (s *Server) loadDump(l *snapshot.Loading, f io.Reader) (dump *replication.Cursor, err error) {
+	dump = s.aof.writeLog.BeforeDump()
 	replica := s.repl.Replica.Load() || s.busReplica()
 	st, result, err := s.snaps.LoadAtStart(f, l, replica, s.propagateExpired)
 	if err != nil {
-		return err
+		return nil, err
 	}
+	isBase := len(result.Rest) == 0 // in a base, further bytes would be commands
 	s.ks.Gate(func() {
 		s.ks.Install(st)
 		s.scripting.functions.Set(result.Libraries)
 		s.snaps.SetIndexes(result.Indexes)
 		if s.discardForeignData(retained.RDB, s.cfg.String("dbfilename"), result.ReplID) {
-			result = snapshot.LoadResult{}
+			result, isBase = snapshot.LoadResult{}, false
 		}
 		err = s.afterLoad(&result)
 	})
-	return err
+	if dump != nil && !isBase {
+		dump.Close()
+		dump = nil
+	}
+	return dump, err
 }
 
 // afterLoad continues replication where the loaded data ends, and checks that data. The caller holds the gate.
@@ -160,7 +171,9 @@ func (s *Server) propagateExpired(db int, key []byte) {
 }
 
 // startServing ends the load, which is nil if there was no file, and starts what needs the data.
-func (s *Server) startServing(load *snapshot.Loading) {
+// dump is as for appendonly.WriteLog.Start.
+func (s *Server) startServing(load *snapshot.Loading, dump *replication.Cursor) {
+	s.ks.Gate(func() { activity.File(func() { s.aof.writeLog.Start(dump) }) })
 	s.acceptEditedData()
 	s.repl.archive.Resume() // before a client or the primary can change the data
 	if load != nil {

@@ -389,10 +389,12 @@ func (s *Server) cron() {
 		case <-next.C:
 			s.counters.PeakMemory.Raise(s.usedMemory())
 			s.muteBus()
-			if !s.life.cronPaused.Load() && !s.snaps.FilesFrozen() && !s.life.leaving.exiting() {
+			mayWrite := !s.life.cronPaused.Load() && !s.snaps.FilesFrozen() && !s.life.leaving.exiting()
+			if mayWrite {
 				s.snaps.SaveIfDue()
 				s.aof.RewriteIfDue()
 			}
+			s.aof.writeLog.Tick(mayWrite)
 			s.throttleForAOF()
 			s.env.Tenants.Ledger.Review()
 			s.keyMoves.CloseIdle()

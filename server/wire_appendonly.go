@@ -15,7 +15,7 @@ import (
 // appendOnly is the node's append-only file, and what command execution keeps about it.
 type appendOnly struct {
 	appendonly.AOF
-	imports appendonly.ImportLog
+	writeLog appendonly.WriteLog
 
 	refusal atomic.Pointer[string] // of writes while denyAppend is set
 	// untried: the file has been unwritable since the start, and no write was refused yet. As in Redis, PING still succeeds.
@@ -31,39 +31,79 @@ type importFiles interface {
 	AwaitSync(end time.Time) bool
 }
 
-func (a *appendOnly) BeginImport(wait bool) (func(), error) { return a.imports.BeginImport(wait) }
+func (a *appendOnly) BeginImport(wait bool) (func(), error) { return a.writeLog.BeginImport(wait) }
 
-// These methods of the AOF also apply to the import log.
+// These methods of the AOF also apply to the write log, and those of the reply barrier to the default log.
+
+func (a *appendOnly) HoldsReplies() bool {
+	log := a.writeLog.StandIn()
+	return a.AOF.HoldsReplies() || log != nil && log.HoldsReplies()
+}
+
+func (a *appendOnly) Strict() bool {
+	log := a.writeLog.StandIn()
+	return a.AOF.Strict() || log != nil && log.Strict()
+}
+
+func (a *appendOnly) ClearedOffset() int64 {
+	if log := a.writeLog.StandIn(); log != nil {
+		return min(a.AOF.ClearedOffset(), log.ClearedOffset())
+	}
+	return a.AOF.ClearedOffset()
+}
+
+func (a *appendOnly) StalledFor(now int64) int64 {
+	if log := a.writeLog.StandIn(); log != nil {
+		return max(a.AOF.StalledFor(now), log.StalledFor(now))
+	}
+	return a.AOF.StalledFor(now)
+}
+
+func (a *appendOnly) Covers(offset int64) bool {
+	log := a.writeLog.StandIn()
+	return a.AOF.Covers(offset) && (log == nil || log.Covers(offset))
+}
+
+// WriteHere is appendonly.Writer.WriteHere for the file that replies wait for.
+func (a *appendOnly) WriteHere() {
+	file := &a.AOF
+	if log := a.writeLog.StandIn(); log != nil {
+		file = log
+	}
+	if w := file.Current(); w != nil {
+		w.WriteHere()
+	}
+}
 
 func (a *appendOnly) AwaitSync(end time.Time) bool {
-	return a.AOF.AwaitSync(end) && a.imports.AwaitSync(end)
+	return a.AOF.AwaitSync(end) && a.writeLog.AwaitSync(end)
 }
 
 func (a *appendOnly) RequestSync() int64 {
-	a.imports.RequestSync()
+	a.writeLog.RequestSync()
 	return a.AOF.RequestSync()
 }
 
-func (a *appendOnly) DiskWait() time.Duration { return max(a.AOF.DiskWait(), a.imports.DiskWait()) }
+func (a *appendOnly) DiskWait() time.Duration { return max(a.AOF.DiskWait(), a.writeLog.DiskWait()) }
 
 func (a *appendOnly) Rename(id string, offset int64) {
 	a.AOF.Rename(id, offset)
-	a.imports.Rename(id, offset)
+	a.writeLog.Rename(id, offset)
 }
 
 func (a *appendOnly) SetHollow(hollow bool) {
 	a.AOF.SetHollow(hollow)
-	a.imports.SetHollow(hollow)
+	a.writeLog.SetHollow(hollow)
 }
 
 func (a *appendOnly) RewriteStrayed() {
 	a.AOF.RewriteStrayed()
-	a.imports.RewriteStrayed()
+	a.writeLog.RewriteStrayed()
 }
 
 func (a *appendOnly) Close() {
 	a.AOF.Close()
-	a.imports.Close()
+	a.writeLog.Close()
 }
 
 // bindAOF connects the append-only file with the node.
@@ -74,8 +114,9 @@ func (s *Server) bindAOF() {
 		Promised: s.repl.link.Promised,
 	}
 	s.aof.Init(o)
-	s.aof.imports.Init(appendonly.ImportOptions{
+	s.aof.writeLog.Init(appendonly.WriteLogOptions{
 		Options: o,
+		AOF:     &s.aof.AOF,
 		Retain:  func(d retained.Data) { s.repl.link.Retained().Keep(d) },
 		Importing: func() bool {
 			if s.bus == nil {
@@ -105,10 +146,10 @@ func (h aofHost) RefuseWrites(why error) {
 	h.s.deny(denyAppend, why != nil)
 }
 
-// throttleForAOF lets clients that write wait while the file cannot keep its promise. The import log makes no
+// throttleForAOF lets clients that write wait while the file cannot keep its promise. The write log makes no
 // promise to them, and loses its place in the stream instead.
 func (s *Server) throttleForAOF() {
-	s.aof.imports.LimitLag()
+	s.aof.writeLog.LimitLag()
 	s.aof.Throttle(func(on bool) {
 		if on {
 			s.pause.Hold(pausing.ForDisk)

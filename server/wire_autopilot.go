@@ -54,12 +54,12 @@ func (h pilotHost) SetDataAside(dir string) error {
 		if err := s.snaps.MoveFile(dir); err != nil {
 			return err
 		}
-		s.aof.imports.Discard("the node was removed from its cluster while it imported slots")
 		s.ks.Install(s.ks.Stage())
 		s.scripting.functions.Set(nil)
 		s.tracking.InvalidateAll(nil)
 		s.repl.primary.NewID() // with the old one, it could continue its successor's stream without the keys
 		s.repl.primary.DisconnectReplicas("the node was removed from its cluster")
+		s.aof.writeLog.Reset("the node was removed from its cluster while it imported slots")
 		return nil
 	})
 	if err == nil && hasKeys {

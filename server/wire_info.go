@@ -19,7 +19,7 @@ func (s *Server) newInfoNode() *info.Node {
 		Counters: &s.counters, Rates: &s.rates, Latency: &s.obs.latency, Hotkeys: &s.obs.hotkeys,
 		Listeners: s.net.listeners, ACL: &s.access, Pause: &s.pause.Pause, Proxy: s.net.proxy,
 		PubSub: s.hub, Tracking: &s.tracking,
-		Snapshots: s.snaps, AOF: &s.aof.AOF, Archive: s.repl.archive,
+		Snapshots: s.snaps, AOF: &s.aof.AOF, WriteLog: &s.aof.writeLog, Archive: s.repl.archive,
 		Repl: &s.repl.State, Primary: s.repl.primary, Link: &s.repl.link, Failover: s.repl.failover,
 		Shared: s.shared, Migrate: &s.keyMoves, Sentinel: s.sentinel,
 	}

@@ -18,6 +18,7 @@ func (s *Server) initLink() {
 	s.repl.link.Init(replica.Options{
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Failover: s.repl.failover,
 		AOF: &s.aof.AOF, AOFStats: s.aof.Stats, Host: linkHost{s}, Dataset: linkHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start.time,
+		WriteLog:        &s.aof.writeLog,
 		ServedElsewhere: s.servedElsewhere,
 		ShuttingDown:    s.life.leaving.underWay,
 		Compresses:      s.memory.compression.onThroughout,

@@ -12,7 +12,7 @@ func (s *Server) newSnapshots() *snapshot.Service {
 	return snapshot.New(snapshot.Options{
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Settings: &s.env.Settings, Debug: &s.env.Debug,
 		Host: snapshotHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start.time, TenantPolicy: s.env.TenantPolicy,
-		Persisted: s.search.Indexer.Save, Replica: &s.repl.link, Successor: &s.aof.imports, Fail: s.fail,
+		Persisted: s.search.Indexer.Save, Replica: &s.repl.link, Successor: &s.aof.writeLog, Fail: s.fail,
 	})
 }
 
@@ -66,7 +66,11 @@ func (d dumpFiles) Save() error {
 
 func (d dumpFiles) Reload(flush, merge bool) error {
 	defer d.s.life.watchdog.FileIO()()
-	return d.s.snaps.Reload(flush, merge)
+	err := d.s.snaps.Reload(flush, merge)
+	if err == nil || !flush { // without a flush, some keys may have been added before an error
+		d.s.aof.writeLog.Reset("")
+	}
+	return err
 }
 
 // changesNow is how many changes there were, as the workers published it last.

@@ -61,7 +61,7 @@ func TestEndSaves(t *testing.T) {
 func TestEndThatCannotSave(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	p, c := serveIn(t, dir)
+	p, c := serveIn(t, dir, "--appendonly", "no")
 	require.NoError(t, os.Symlink("/dev/full", filepath.Join(dir, "temp-"+strconv.Itoa(p.cmd.Process.Pid)+".rdb")))
 	require.Equal(t, "-ERR Errors trying to SHUTDOWN. Check logs.", c.do("SHUTDOWN"))
 	require.Contains(t, p.output(), "Error trying to save the DB, can't exit.")

@@ -35,6 +35,10 @@ type AOF struct {
 	tasks      *sync.WaitGroup
 	stopping   <-chan struct{}
 	start      time.Time
+	standsIn   bool // this is the default log, see standInFor
+
+	// standIn is the default log, while that runs. It is nil in a write log.
+	standIn atomic.Pointer[AOF]
 
 	// synced is the offset of the stream up to which the disk has everything, -1 if that
 	// is not known.
@@ -136,17 +140,28 @@ func (a *AOF) Init(o Options) {
 		}
 		return nil
 	})
-	c.Hook("appendfsync", func() (err error) {
-		if w := a.Current(); w != nil {
-			w.do(func() {
-				if w.policy() != syncAlways {
-					err = w.withdrawProof()
-				}
-				w.judge()
-			})
-		}
-		return err
-	})
+	c.Hook("appendfsync", a.applyPolicy)
+}
+
+// applyPolicy puts a change of appendfsync into effect.
+func (a *AOF) applyPolicy() (err error) {
+	if w := a.Current(); w != nil {
+		w.do(func() {
+			if w.policy() != syncAlways {
+				err = w.withdrawProof()
+			}
+			w.judge()
+		})
+	}
+	return err
+}
+
+// standInFor makes a, which has no writer yet, do the work of the node's AOF in the reply barrier and in
+// acknowledgements.
+func (a *AOF) standInFor(node *AOF) {
+	a.settings.sync, a.settings.quiet = node.settings.sync, node.settings.quiet
+	a.proof.ackDue, a.standsIn = node.proof.ackDue, true
+	node.standIn.Store(a)
 }
 
 // sinceStart is the monotonic time, in ns since Init.

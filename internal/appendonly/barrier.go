@@ -34,6 +34,8 @@ type aofBarrier struct {
 	behindFsyncSince atomic.Int64
 	// failures counts the times that appendfsync always could not be honored.
 	failures atomic.Uint32
+	// ackWaits is set while a replica has applied more than it may acknowledge.
+	ackWaits atomic.Bool
 
 	stallMu                 sync.Mutex
 	stalledAt, stalledSince int64 // see StalledFor
@@ -55,6 +57,9 @@ func (a *AOF) FailedSince(n uint32) bool { return a.failing.Load() && n != a.fai
 func (a *AOF) advanced() {
 	if a.awaited.Load() {
 		a.host.Advanced()
+	}
+	if a.ackWaits.Load() && a.ackWaits.Swap(false) {
+		a.proof.signalAck()
 	}
 }
 
@@ -111,6 +116,23 @@ func (w *Writer) behindFsync() (done func()) {
 		stuck.Stop()
 		w.a.behindFsyncSince.Store(0)
 	}
+}
+
+// writtenUpTo writes the stream if the caller can do so, and returns how much of it up to offset is cleared. If that is
+// not all, AckDue receives later.
+func (a *AOF) writtenUpTo(offset int64) int64 {
+	if a.ClearedOffset() >= offset {
+		return offset
+	}
+	if w := a.Current(); w != nil {
+		w.WriteHere()
+	}
+	if a.ClearedOffset() >= offset {
+		return offset
+	}
+	a.ackWaits.Store(true)
+	a.repl.Stream.Wake()
+	return min(offset, a.ClearedOffset())
 }
 
 // WriteHere lets a worker write, and with appendfsync always fsync, in place of the

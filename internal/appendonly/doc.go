@@ -18,9 +18,11 @@
 //   - covers.go: what a restart would recover.
 //   - proof.go, proof_file.go: the proof that the AOF of an in-sync member has every write that it acknowledged.
 //   - load.go, reload.go: reading and checking the files; tail.go: reading them again for the archive.
-//   - import_log.go, import_files.go: the temporary AOF of a node that has only save rules and imports slots.
+//   - write_log.go: the AOF that belongs to the RDB file, by default or during an import. write_log_*.go have its
+//     files, its start, saves, imports and periodic work. linked_base.go makes an RDB file its base.
 //
-// Lock order: AOF.switching, Writer.mu, AOF.mu. Writer.mu is held during I/O; workers only try it, and hold no
-// slot lock then. AOF.mu is a short mutex that may be taken under the gate, and under which a snapshot is requested.
+// Lock order: WriteLog.mu, AOF.switching, Writer.mu, AOF.mu.
+// Writer.mu is held during I/O; workers only try it, and hold no slot lock then. AOF.mu is a short mutex that may be
+// taken under the gate, and under which a snapshot is requested.
 // DEBUG LOADAOF executes commands while Writer.mu is held, when clients get LOADING.
 package appendonly

@@ -72,10 +72,17 @@ func (a *AOF) LoadedProof() commit.Proof {
 // Acknowledgeable returns the offset that a replica may acknowledge to its primary, or -1 if there is none. The caller
 // has read applied before the call. a may be nil.
 func (a *AOF) Acknowledgeable(applied int64) int64 {
-	if a == nil || !a.proof.bound.Load() {
+	if a == nil {
 		return applied
 	}
-	return min(applied, a.OnDisk())
+	applied = a.standIn.Load().Acknowledgeable(applied)
+	switch {
+	case a.proof.bound.Load():
+		return min(applied, a.OnDisk())
+	case a.standsIn:
+		return a.writtenUpTo(applied)
+	}
+	return applied
 }
 
 // AckDue receives when Acknowledgeable may have grown for the same argument. a may be nil.

@@ -34,6 +34,9 @@ type aofRewrite struct {
 	begun chan struct{} // closed when its snapshot has begun, or never will
 	once  sync.Once     // closes begun
 
+	linked    bool   // see linked_base.go
+	writtenID string // the replication ID of the base's last write, if that is not at.ID
+
 	// Set under the gate when it begins.
 	at     snapshot.Start
 	cursor *replication.Cursor // of a fresh one: where its increment begins
@@ -253,11 +256,12 @@ func (r *aofRewrite) over(err error) {
 	case err == nil:
 		t.count++
 		t.fails = 0
-	case !unwanted:
+	case !unwanted && (r.fresh || !r.linked):
 		t.fails++
 	}
 	a.mu.Unlock()
 	switch {
+	case r.linked: // the save logs its result, and the next one tries again
 	case err == nil:
 		r.a.log.Notice("Background AOF rewrite terminated with success")
 		r.a.log.Notice("Background AOF rewrite finished successfully")

@@ -343,17 +343,19 @@ func (w *Writer) turn(r *aofRewrite) {
 	w.db = r.at.DB
 	if w.a.repl.PositionKnown() {
 		w.place = aof.Place{ID: r.at.ID, Offset: r.at.Offset}
-		if w.a.host.Clustered() {
-			w.markRewrite()
+		if w.a.host.Clustered() || r.linked {
+			w.markRewrite(r)
 		}
 	}
 }
 
 // markRewrite records the replication position without waiting for the next command. A primary
 // that restarts without one counts as empty, and even an outdated replica would replace it.
-func (w *Writer) markRewrite() {
+func (w *Writer) markRewrite(r *aofRewrite) {
 	p := w.place
-	if w.a.host.Recovering() {
+	if r.writtenID != "" {
+		p.ID = r.writtenID
+	} else if w.a.host.Recovering() {
 		p.ID = w.a.host.PersistedReplicationID()
 	}
 	w.unsynced = true

@@ -12,7 +12,10 @@ import (
 
 // SaveUnderGate writes the RDB file without a snapshot; the caller holds the gate. That takes
 // as long as it takes, as in Redis. A snapshot in progress does not replace the file afterwards.
-func (s *Service) SaveUnderGate() error {
+func (s *Service) SaveUnderGate() error { return s.saveUnderGate(false) }
+
+// saveUnderGate is told whether the stream has the effects of all commands that have run.
+func (s *Service) saveUnderGate(propagated bool) error {
 	if s.awaitsData() {
 		s.log.Warning("Cannot save the RDB: %v", errLoading)
 		return errLoading
@@ -20,7 +23,11 @@ func (s *Service) SaveUnderGate() error {
 	s.saves.gateSaves.Add(1)
 	m := s.newImage()
 	m.each, m.size = s.each, func(db int) (int, int) { return s.ks.DBSize(db), s.ks.Expires(db) }
-	file := newDumpFile(s)
+	var at *Start
+	if propagated {
+		at = &m.at
+	}
+	file := newDumpFile(s, at)
 	file.temp = filepath.Join(file.dir, reloadName(os.Getpid())) // a snapshot may be written, too
 	if run := s.snaps.current(); run != nil && run.path() == file.path {
 		file.older = run.file

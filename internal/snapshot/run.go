@@ -44,7 +44,7 @@ func (run *snapshotRun) add(w *wish) {
 			w.file.Begin(run.at)
 		}
 		if run.file == nil {
-			run.file = newDumpFile(run.s)
+			run.file = newDumpFile(run.s, &run.at)
 			run.outs = append(run.outs, &snapshotOut{w: run.file, canceled: &run.file.canceled})
 		}
 		if run.s.awaitsData() {

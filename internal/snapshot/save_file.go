@@ -35,7 +35,7 @@ type dumpFile struct {
 	older      *dumpFile  // a file for the same path that was begun earlier and may be unfinished, or nil
 	superseded bool       // guarded by moving: a file with newer data has taken the path
 
-	install func(temp string, rename func() error) error // see Successor; may be nil
+	installer Installer // see Successor; may be nil
 }
 
 // cancel gives the file up. When it returns, it has its name already or will not get it.
@@ -48,14 +48,15 @@ func (d *dumpFile) cancel() {
 // SyncEvery is after how many bytes the system is told to write them.
 const SyncEvery = 4 << 20
 
-func newDumpFile(s *Service) *dumpFile {
+// newDumpFile begins a file. at is as for Successor.BeginSave.
+func newDumpFile(s *Service, at *Start) *dumpFile {
 	dir := s.cfg.String("dir")
 	d := &dumpFile{
 		s: s, dir: dir, path: s.cfg.Path("dbfilename"), temp: filepath.Join(dir, TempName(os.Getpid())),
 		gradual: s.saves.gradual.True(),
 	}
 	if s.successor != nil {
-		d.install = s.successor.BeginSave(d.path)
+		d.installer = s.successor.BeginSave(d.path, at)
 	}
 	return d
 }
@@ -111,12 +112,12 @@ func (d *dumpFile) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// displaceSuccessor deletes the import log if err says that the disk is full, and reports whether it did. The log has
-// all keys, so this file needs about the space that becomes free.
+// displaceSuccessor deletes the write log if err says that the disk is full, and reports whether it did. The log stays
+// if that could not make enough room.
 func (d *dumpFile) displaceSuccessor(err error) bool {
 	full := vfs.NoRoom(err) && !errors.Is(err, syscall.EROFS)
 	wanted := !d.canceled.Load() && !d.s.FilesFrozen()
-	return full && wanted && d.s.successor != nil && d.s.successor.GiveWay(d.path)
+	return full && wanted && d.s.successor != nil && d.s.successor.GiveWay(d.path, d.size)
 }
 
 // finish makes what was written the dump file if err is nil, and takes it away
@@ -130,10 +131,13 @@ func (d *dumpFile) finish(err error) error {
 	if d.f != nil {
 		_ = d.f.Close() // a second time after settle, which looked at the error
 	}
-	if err == nil && d.install != nil {
-		err = d.install(d.temp, d.rename)
-	} else if err == nil {
+	switch {
+	case err == nil && d.installer != nil:
+		err = d.installer.Install(d.temp, d.rename)
+	case err == nil:
 		err = d.rename()
+	case d.installer != nil:
+		d.installer.Abandon()
 	}
 	if err != nil {
 		_ = d.s.fs.Remove(d.temp) // there may be none

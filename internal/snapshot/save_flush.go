@@ -29,7 +29,7 @@ func (s *Service) FlushPending() bool { return s.saves.flushPending }
 func (s *Service) SaveFlushed() {
 	s.saves.flushPending = false
 	// A failure is logged. FLUSHALL still succeeds, as in Redis, and the save rules try again.
-	_ = s.SaveUnderGate()
+	_ = s.saveUnderGate(true)
 }
 
 // SaveAfterReset replaces the RDB file of a replica whose keys CLUSTER RESET has removed. A node

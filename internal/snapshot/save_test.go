@@ -251,7 +251,7 @@ func TestFlushAsksForSaveOnlyWithRules(t *testing.T) {
 // A process ID says nothing about a node in another container.
 func TestSweepKeepsTempFileInUse(t *testing.T) {
 	n := snapshottest.New(t)
-	file := snapshot.NewDumpFile(n.Snapshots)
+	file := snapshot.NewDumpFile(n.Snapshots, nil)
 	_, err := file.Write([]byte("REDIS"))
 	require.NoError(t, err)
 	snapshottest.New(t, "--dir", n.Config.String("dir"), "--dbfilename", "other.rdb").Snapshots.SweepTemps()

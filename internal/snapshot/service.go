@@ -76,15 +76,24 @@ type Options struct {
 	Successor Successor
 }
 
-// A Successor is a file that a start may load instead of the RDB file: the import log of package appendonly.
+// A Successor is a file that a start may load instead of the RDB file: the write log of package appendonly.
 type Successor interface {
-	// BeginSave is called under the gate when an RDB file for path begins. When that file is complete under the name
-	// temp, install is called and must call rename, unless it fails.
-	BeginSave(path string) (install func(temp string, rename func() error) error)
+	// BeginSave is called under the gate when an RDB file for path begins. The file has the stream up to at, which is
+	// nil if the file may also have a part of a transaction.
+	BeginSave(path string, at *Start) Installer
 	// WritesBase reports whether it has requested a snapshot that has not ended.
 	WritesBase() bool
-	// GiveWay is called when the disk has no room for the RDB file for path. It reports whether it has deleted files.
-	GiveWay(path string) bool
+	// GiveWay is called when the disk has no room for more than written bytes of the RDB file for path. It reports
+	// whether it has deleted files.
+	GiveWay(path string, written int64) bool
+}
+
+// An Installer is told how one RDB file ends. Exactly one of its methods is called.
+type Installer interface {
+	// Install is called when the file is complete under the name temp. It must call rename, unless it fails.
+	Install(temp string, rename func() error) error
+	// Abandon is called when there will be no file.
+	Abandon()
 }
 
 // Replica is the node's link to its primary. A snapshot must include the writes that it has acknowledged.

@@ -77,6 +77,11 @@ func (r *receivedFile) Commit() (vfs.File, error) {
 func (r *receivedFile) keep() error {
 	l := r.link
 	l.snaps.CancelSave("Replica received an RDB file from the master while an RDB save was in progress. Canceling the save to avoid a race")
+	return l.writeLog.ReplaceDump(r.rename)
+}
+
+func (r *receivedFile) rename() error {
+	l := r.link
 	name := l.cfg.Path("dbfilename")
 	if err := l.fs.Rename(r.temp, name); err != nil {
 		return errtext.Phrase("Failed trying to rename the temp DB into %s in MASTER <-> REPLICA synchronization: %s", filepath.Base(name), errtext.Cause(err))
@@ -107,7 +112,7 @@ func (f *follower) syncAndKeep(wire *replication.Wire, in *payloadReader, a repl
 	}
 	defer f.keepAwake(wire)()
 	f.link.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
-	err = f.load(io.TeeReader(in, file), f.link.snaps.QuietLoading(in.p.Size), a, "socket", func() error {
+	err = f.load(io.TeeReader(in, file), f.link.snaps.QuietLoading(in.p.Size), a, "socket", true, func() error {
 		err := in.ended()
 		if err == nil {
 			err = file.Sync()
@@ -157,7 +162,7 @@ func (f *follower) syncOverFile(wire *replication.Wire, in *payloadReader, a rep
 	defer written.Close()
 	defer l.dropReceived()
 	l.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
-	return f.load(written, l.snaps.StartLoading(false, in.p.Offset()), a, "disk", nil)
+	return f.load(written, l.snaps.StartLoading(false, in.p.Offset()), a, "disk", true, nil)
 }
 
 // check reads the payload in to its end, through r. decode is as for snapshot.Service.Check.

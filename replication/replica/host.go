@@ -29,7 +29,8 @@ type Options struct {
 	Snapshots *snapshot.Service
 	Failover  *failover.Failover
 	AOFStats  func() appendonly.Stats
-	AOF       *appendonly.AOF // may be nil
+	AOF       *appendonly.AOF      // may be nil
+	WriteLog  *appendonly.WriteLog // may be nil
 	Host      Host
 	Dataset   Dataset
 	Tasks     *sync.WaitGroup // counts the link's goroutines; wait for it after Stop

@@ -57,6 +57,7 @@ type Link struct {
 	repl     *replstate.State
 	snaps    *snapshot.Service
 	aof      *appendonly.AOF
+	writeLog *appendonly.WriteLog
 	failover *failover.Failover
 	node     Host
 	data     Dataset
@@ -138,7 +139,7 @@ func (l *Link) Init(o Options) {
 	l.ks, l.cfg, l.log, l.fs, l.repl = o.Keyspace, o.Config, o.Log, o.FS, o.Repl
 	l.snaps, l.failover, l.node, l.data = o.Snapshots, o.Failover, o.Host, o.Dataset
 	l.tasks, l.stopping, l.start = o.Tasks, o.Stopping, o.Started
-	l.aof, l.aofStats = o.AOF, o.AOFStats
+	l.aof, l.aofStats, l.writeLog = o.AOF, o.AOFStats, o.WriteLog
 	l.retained = retained.Open(o.Config, o.Log)
 	l.servedElsewhere = o.ServedElsewhere
 	l.leftShard = o.LeftShard

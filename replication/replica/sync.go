@@ -149,7 +149,7 @@ func (f *follower) syncDirectly(
 ) error {
 	defer f.keepAwake(wire)()
 	f.link.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
-	err := f.load(r, f.link.snaps.StartLoading(async, in.p.Size), a, "socket", in.ended)
+	err := f.load(r, f.link.snaps.StartLoading(async, in.p.Size), a, "socket", false, in.ended)
 	if err == nil && f.link.cfg.Bool("cluster-enabled") {
 		f.link.snaps.MarkFileOutdated()
 	}
@@ -157,11 +157,17 @@ func (f *follower) syncDirectly(
 }
 
 // load reads an RDB and puts it in the place of the data. whole, which may be nil,
-// tells at the end whether it is all.
-func (f *follower) load(r io.Reader, loading *snapshot.Loading, a replication.Answer, from string, whole func() error) error {
+// tells at the end whether it is all. kept says that the RDB is the node's RDB file by then.
+func (f *follower) load(
+	r io.Reader, loading *snapshot.Loading, a replication.Answer, from string, kept bool, whole func() error,
+) error {
 	l := f.link
+	file := l.aof
+	if log := l.writeLog.StandIn(); log != nil && !kept && !l.cfg.Bool("appendonly") {
+		file = log
+	}
 	var base *appendonly.Received
-	activity.File(func() { base = l.aof.Receive(f.ctx) })
+	activity.File(func() { base = file.Receive(f.ctx) })
 	defer activity.File(base.End) // before the first acknowledgement, but clients need not wait for it
 	defer loading.End()
 	defer context.AfterFunc(f.ctx, func() { loading.Cancel(ErrHalted) })()
@@ -195,7 +201,10 @@ func (f *follower) load(r io.Reader, loading *snapshot.Loading, a replication.An
 	return f.adopt(st, &result, a, func() {
 		at := snapshot.Start{Offset: a.Offset, ID: a.ID, DB: max(result.StreamDB, 0)}
 		l.moveStream(at, replication.NewIdentity(a.ID))
-		l.aof.Replaced(base, at)
+		file.Replaced(base, at)
+		if kept {
+			activity.File(l.writeLog.Resynchronized)
+		}
 		l.repaired(l.rewrites())
 	})
 }

@@ -211,7 +211,10 @@ func (f *follower) loadCommitted(file vfs.File, loading *snapshot.Loading, a rep
 		osproc.DropCache(file)
 		if err = loadErr; err == nil {
 			f.origin = origin{dialect: result.Dialect}
-			err = f.adopt(st, &result, a, func() { l.repaired(rewrites) })
+			err = f.adopt(st, &result, a, func() {
+				activity.File(l.writeLog.Resynchronized)
+				l.repaired(rewrites)
+			})
 		}
 	}
 	switch {

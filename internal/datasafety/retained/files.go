@@ -150,12 +150,13 @@ func emptyFile(path string) bool {
 	}
 }
 
-// onlyPings reports whether an AOF is valid and has no other command. The archive's marks are PINGs too.
+// onlyPings reports whether an AOF is valid and has no other command but SELECT. The archive's marks are PINGs too.
 func onlyPings(r *aof.Reader) bool {
 	only := true
 	r.Commands(func(command []byte, _ aof.Place) {
 		_, name, _ := bytes.Cut(command, []byte("\r\n"))
-		only = only && bytes.HasPrefix(name, []byte("$4\r\nPING\r\n"))
+		selects := bytes.HasPrefix(name, []byte("$6\r\nSELECT\r\n"))
+		only = only && (selects || bytes.HasPrefix(name, []byte("$4\r\nPING\r\n")))
 	})
 	var commands []byte
 	var err error

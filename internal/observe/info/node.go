@@ -62,6 +62,7 @@ type Node struct {
 
 	Snapshots *snapshot.Service
 	AOF       *appendonly.AOF
+	WriteLog  *appendonly.WriteLog
 	Archive   *archive.Service
 
 	Repl     *replstate.State

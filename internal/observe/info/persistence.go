@@ -71,6 +71,12 @@ var persistenceSection = section{Title: "Persistence", Items: []item{
 		flag("aof_pending_bio_fsync", func(s *sample) bool { return s.aof().Syncing }).As("aof_pending_bio_fsync"),
 		counter("aof_delayed_fsync", func(s *sample) int64 { return s.aof().Delayed }).AsGauge("aof_delayed_fsync"),
 	),
+	metrics.If(func(s *sample) bool { return s.Config.DefaultPersistence() },
+		flag("write_log_enabled", func(s *sample) bool { on, _ := s.WriteLog.DefaultStats(); return on }).
+			As("write_log_enabled").Saying("1 while the default write log has every acknowledged write."),
+		gauge("write_log_size", func(s *sample) int64 { _, size := s.WriteLog.DefaultStats(); return size }).
+			In(metrics.Bytes).As("write_log_size_bytes").Saying("Bytes of that log, including its base."),
+	),
 	metrics.If((*sample).hasRetainedFiles,
 		gauge("retained_files_size", func(s *sample) int64 { return s.Link.Retained().Size() }).
 			In(metrics.Bytes).As("retained_files_size_bytes").Saying("Bytes of all retained sets."),

@@ -35,8 +35,8 @@ func TestImportsWithPausesCauseFewSaves(t *testing.T) {
 func TestSaveThatTheImportLogDoesNotCoverEndsIt(t *testing.T) {
 	fs := stallfs.New()
 	n := newNode(t, fs, t.TempDir(), "appendonly", "no", "save", "3600 1")
-	var l ImportLog
-	l.Init(ImportOptions{Options: n.options, Importing: func() bool { return true }})
+	var l WriteLog
+	l.Init(WriteLogOptions{Options: n.options, AOF: new(AOF), Importing: func() bool { return true }})
 	t.Cleanup(l.Close)
 	release, err := l.BeginImport(true)
 	require.NoError(t, err)
@@ -47,7 +47,7 @@ func TestSaveThatTheImportLogDoesNotCoverEndsIt(t *testing.T) {
 	l.mu.Unlock()
 
 	dump := n.options.Config.Path("dbfilename")
-	commit := l.BeginSave(dump)
+	commit := l.BeginSave(dump, nil).Install
 	require.NoError(t, os.WriteFile(dump+".tmp", []byte("a newer file"), 0o600))
 	fs.Writes.Fails.Store(true)
 	n.write(set("a"))
