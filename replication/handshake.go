@@ -30,6 +30,9 @@ type HandshakeOptions struct {
 	PinnedFrom int
 	// Compresses says that the replica has value-compression on.
 	Compresses bool
+	// LastWrite and Directed are as in Replconf.
+	LastWrite *int64
+	Directed  bool
 }
 
 // AnswerKind is how a primary answers a request for data.
@@ -53,6 +56,19 @@ type Answer struct {
 	ID     string // Full: the history; Continue: its new name, or empty if it is as before
 	Offset int64  // Full: the offset of the payload
 	Text   string // Later: why
+	Covers bool   // Full: the payload derives from every acknowledged write that the replica has
+}
+
+// coversWord follows FULLRESYNC for Answer.Covers.
+const coversWord = "covers"
+
+// AppendFullResync appends the reply that announces a full resynchronization.
+func AppendFullResync(b []byte, id string, offset int64, covers bool) []byte {
+	b = fmt.Appendf(b, "+FULLRESYNC %s %d", id, offset)
+	if covers {
+		b = append(b, " "+coversWord...)
+	}
+	return append(b, "\r\n"...)
 }
 
 // RefusedError says that the primary does not want the replica.
@@ -162,7 +178,14 @@ func (h handshake) introduce(o *HandshakeOptions) error {
 		out = netx.AppendCommand(out, "REPLCONF", "capa", capaMember+o.Member+"@"+o.NodeID)
 		steps = append(steps, "capa")
 	}
-	out = netx.AppendCommand(out, slices.Concat([]string{"REPLCONF", "capa", capaRedisRDB}, typeCapabilities(), []string{"version", announcedValkeyVersion})...)
+	last := slices.Concat([]string{"REPLCONF", "capa", capaRedisRDB}, typeCapabilities())
+	if o.LastWrite != nil {
+		last = append(last, "capa", capaLastWrite+strconv.FormatInt(*o.LastWrite, 10))
+	}
+	if o.Directed {
+		last = append(last, "capa", capaDirected)
+	}
+	out = netx.AppendCommand(out, append(last, "version", announcedValkeyVersion)...)
 	steps = append(steps, "version")
 	if _, err := h.Write(out); err != nil {
 		h.log(warning("Sending command to master in replication handshake: %v", err))
@@ -231,6 +254,7 @@ func (h handshake) request(words []string) (line string, err error) {
 func (h handshake) understand(o *HandshakeOptions, line string) (Answer, error) {
 	switch {
 	case strings.HasPrefix(line, "+FULLRESYNC"):
+		line, covers := strings.CutSuffix(line, " "+coversWord)
 		words := strings.Fields(line)
 		if len(words) != 3 || !ValidID(words[1]) {
 			return Answer{}, h.fail("Master replied with wrong +FULLRESYNC syntax.")
@@ -240,7 +264,7 @@ func (h handshake) understand(o *HandshakeOptions, line string) (Answer, error) 
 			return Answer{}, h.fail("Master replied with wrong +FULLRESYNC syntax.")
 		}
 		h.log(notice("Full resync from master: %s:%d", words[1], offset))
-		return Answer{Kind: AnswerFull, ID: words[1], Offset: offset}, nil
+		return Answer{Kind: AnswerFull, ID: words[1], Offset: offset, Covers: covers}, nil
 	case strings.HasPrefix(line, "+CONTINUE"):
 		return h.continues(o, line)
 	case o.Failover:

@@ -25,6 +25,10 @@ type Replconf struct {
 	// From capa member=NAME@ID: the replica's name for synchronous replication, and the node ID that it expects here.
 	Member, PrimaryID string
 
+	// For a primary that may have lost writes in a crash.
+	LastWrite *int64 // capa last-write=OFFSET: only commands such as PING have followed; nil: not announced
+	Directed  bool   // capa directed: REPLICAOF has named this primary since the replica's link was last up
+
 	RDBOnly          bool // wants the payload and no stream
 	ExcludeData      bool // the payload shall be without keys
 	ExcludeFunctions bool // and without functions
@@ -63,6 +67,12 @@ const capaPinned = "cluster-pinned-from="
 
 // capaMember precedes Replconf.Member and PrimaryID. Other servers ignore it.
 const capaMember = "member="
+
+// The capabilities for Replconf.LastWrite and Directed. Other servers ignore them.
+const (
+	capaLastWrite = "last-write="
+	capaDirected  = "directed"
+)
 
 const maxHost = 255 // bytes of an address
 
@@ -112,6 +122,14 @@ func (r *Replconf) Parse(args [][]byte, replica bool) (do ReplconfAction, errTex
 				}
 				r.Member, r.PrimaryID = member, primary
 			}
+			if text, ok := strings.CutPrefix(string(value), capaLastWrite); ok {
+				n, ok := resp.ParseInt([]byte(text))
+				if !ok || n < 0 {
+					return ReplconfReply, resp.ErrNotInteger
+				}
+				r.LastWrite = &n
+			}
+			r.Directed = r.Directed || string(value) == capaDirected
 			r.Compresses = r.Compresses || strings.EqualFold(string(value), compression.Capability)
 			r.noteType(string(value))
 			r.rdbChannel = r.rdbChannel || strings.EqualFold(string(value), "rdb-channel-repl")

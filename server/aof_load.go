@@ -81,6 +81,7 @@ func (l *aofLoad) serve() error {
 		s.replayed()
 		return l.load.CreateBase()
 	}
+	s.aof.loaded = true
 	s.repl.link.Retained().KeepUnloaded(retained.RDB, s.ks.Empty())
 	if l.load.Edited() {
 		s.repl.link.NoteEdited()

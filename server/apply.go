@@ -108,6 +108,7 @@ func (a *applier) Apply(n int) (again bool, err error) {
 	a.s.pool.use(func(w *worker) {
 		a.worker, w.repl.applier, w.current = w, a, &k.conn
 		k.active = w.last
+		changes := w.meter.keys.Dirty
 		if n > 0 {
 			w.meter.countInput(&k.conn, n)
 		}
@@ -126,6 +127,9 @@ func (a *applier) Apply(n int) (again bool, err error) {
 		}
 		if k.closed && err == nil {
 			err = replica.ErrHalted
+		}
+		if w.meter.keys.Dirty != changes {
+			a.NoteWrite()
 		}
 		a.PublishUnapplied()
 		k.show()

@@ -26,6 +26,7 @@ const (
 	denyRemoved                         // the node has been removed from its cluster, see departure.go
 	denyStopping                        // a shutdown has paused writes
 	denyExited                          // the node has saved and left the cluster bus, and only redirects
+	denyLostWrites                      // with denyRecovering: a replica does have newer data
 )
 
 // deny switches a denial on or off. Who asks while the state changes may still
@@ -52,6 +53,8 @@ func (w *worker) deniesWrites(c *conn, spec *core.Spec, d denial) string {
 	switch {
 	case d&denyStalled != 0 && spec.Name == "ping":
 		return errStalled
+	case d&denyLostWrites != 0 && (write || spec.Name == "ping" && w.s.yieldsTo(c)):
+		return w.s.lostWritesError()
 	case d&denyDisk != 0 && (write || spec.Name == "ping"):
 		return resp.ErrMisconf
 	case d&denyAppend != 0 && (write || spec.Name == "ping" && !w.s.aof.untried.Load()):
@@ -82,7 +85,10 @@ func (w *worker) deniesData(c *conn, spec *core.Spec, d denial) string {
 		return resp.ErrMasterDown
 	case d&denyLoading != 0 && lacks(core.Loading):
 		return resp.ErrLoading
-	case d&denyRecovering != 0 && disturbsRecovery(spec, c.memoryAccount() != 0) && w.s.recovering():
+	case d&denyRecovering != 0 && w.s.disturbsRecovery(spec, c.memoryAccount() != 0) && w.s.recovering():
+		if d&denyLostWrites != 0 {
+			return w.s.lostWritesError()
+		}
 		return resp.ErrLoading
 	case d&denyInSync != 0 && w.s.specs.needsCommit(w.s.repl.Commits, &w.cx, c.multi, w.slots):
 		return errNoInSyncReplicas

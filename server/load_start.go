@@ -174,6 +174,7 @@ func (s *Server) propagateExpired(db int, key []byte) {
 // dump is as for appendonly.WriteLog.Start.
 func (s *Server) startServing(load *snapshot.Loading, dump *replication.Cursor) {
 	s.ks.Gate(func() { activity.File(func() { s.aof.writeLog.Start(dump) }) })
+	s.compareLoaded()
 	s.acceptEditedData()
 	s.repl.archive.Resume() // before a client or the primary can change the data
 	if load != nil {

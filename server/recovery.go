@@ -8,16 +8,21 @@ import (
 )
 
 // Restart recovery is the time in which a restarted primary finds out whether a replica has
-// newer data (cluster/restart.go). They compare replication IDs and offsets, and a single byte
-// under the ID of this start would make the primary look newer. So until recovery ends it
-// expires, evicts and deletes nothing, and the files that it writes keep the ID that it loaded.
+// newer data (cluster/restart.go, and outside a cluster wire_lostwrites.go). They compare
+// replication IDs and offsets, and a single byte under the ID of this start would make the
+// primary look newer. So until recovery ends it expires, evicts and deletes nothing, and the
+// files that it writes keep the ID that it loaded.
 
 // recoveryPoll is how often a goroutine that waits for the end of recovery checks for it.
 const recoveryPoll = 10 * time.Millisecond
 
 // beginRecovery freezes the data if the node has to recover. It runs before anything is loaded.
 func (s *Server) beginRecovery() {
-	if s.bus == nil || !s.bus.node.Returning() {
+	if s.bus == nil {
+		s.openLostWrites()
+		return
+	}
+	if !s.bus.node.Returning() {
 		return
 	}
 	s.freeze(denyRecovering, true)
@@ -39,7 +44,10 @@ func (s *Server) freeze(d denial, on bool) {
 // recovering reports whether restart recovery is in progress. If a replica takes over, it
 // lasts until this node has switched its replication role too.
 func (s *Server) recovering() bool {
-	return denial(s.denials.Load())&denyRecovering != 0 && (s.bus.node.Returning() || s.busReplica()) && !s.repl.Replica.Load()
+	if denial(s.denials.Load())&denyRecovering == 0 {
+		return false
+	}
+	return (s.bus == nil || s.bus.node.Returning() || s.busReplica()) && !s.repl.Replica.Load()
 }
 
 // awaitRecovery waits until the data is loaded and may change. It reports false if the node stops first.
@@ -71,9 +79,9 @@ func (l *life) isLoaded() bool {
 
 // disturbsRecovery reports whether a command may add to the replication stream, as PFCOUNT does
 // under cluster-allow-reads-when-down. Pub/sub messages travel over the bus instead, and a
-// flush is meant to empty the replicas too, unless it is only about one tenant.
-func disturbsRecovery(spec *core.Spec, inTenant bool) bool {
-	empties := !inTenant && (spec.Name == "flushall" || spec.Name == "flushdb")
+// flush in a cluster is meant to empty the replicas too, unless it is only about one tenant.
+func (s *Server) disturbsRecovery(spec *core.Spec, inTenant bool) bool {
+	empties := s.bus != nil && !inTenant && (spec.Name == "flushall" || spec.Name == "flushdb")
 	return spec.Is(core.Write|core.MayReplicate) && !spec.Is(core.PubSub) && !empties
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"clusternode/internal/command/core"
+	"clusternode/internal/command/errtext"
 	"clusternode/replication"
 	"clusternode/replication/failover"
 	"clusternode/replication/primary"
@@ -25,6 +26,10 @@ func (s *Server) handleSync(x *core.Ctx) {
 			x.W.Error(text)
 			return
 		}
+	}
+	if psync && s.reportPSYNC(c, x.Args[1:]) {
+		x.W.Error(errtext.ReplicaIsAhead)
+		return
 	}
 	if text := s.refuseSync(x, c); text != "" {
 		x.W.Error(text)
@@ -47,6 +52,7 @@ func (s *Server) handleSync(x *core.Ctx) {
 			return
 		}
 		want = &request
+		r.Covered = s.hasWritesOf(c.extra().replconf, request)
 	}
 	if s.repl.Replica.Load() && s.repl.link.Diverged() != "" && !continuesStream(&s.repl.State, want) {
 		x.W.Error(errDivergedSource)
@@ -54,6 +60,7 @@ func (s *Server) handleSync(x *core.Ctx) {
 	}
 	s.attach(c, r)
 	s.repl.primary.Sync(r, want)
+	s.recordReplica(c)
 }
 
 // errDivergedSource refuses a snapshot that would have the primary's replication ID and offset, but not its data. Replicas

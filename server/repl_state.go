@@ -5,6 +5,7 @@ import (
 
 	"clusternode/config"
 	"clusternode/internal/command/core"
+	"clusternode/internal/datasafety/lostwrites"
 	"clusternode/internal/storage/archive"
 	"clusternode/replication/failover"
 	"clusternode/replication/primary"
@@ -21,6 +22,7 @@ type replicationState struct {
 	link         replica.Link
 	failover     *failover.Failover
 	archive      *archive.Service
+	lost         *lostwrites.Guard
 	roleWatchers []func(replica bool) // constant after Start
 }
 

@@ -31,6 +31,8 @@ func (s *Server) handleReplicaOf(x *core.Ctx) {
 	c := connOf(x)
 	host, port, none, problem := servercmd.ParsePrimary(x.Args)
 	if none {
+		s.repl.lost.AcceptLoss()
+		s.judgeLostWrites()
 		if s.followNobodyLocked() {
 			s.log.Notice("MASTER MODE enabled (user request from '%s')", c.view(s).String())
 		}
@@ -45,6 +47,10 @@ func (s *Server) handleReplicaOf(x *core.Ctx) {
 		return
 	}
 	if h, p, ok := s.repl.link.Primary(); ok && p == port && strings.EqualFold(h, host) {
+		if s.repl.link.GiveUpLostWrites() {
+			x.W.OK()
+			return
+		}
 		s.log.Notice("REPLICAOF would result into synchronization with the master we are already connected with. No operation performed.")
 		x.W.SimpleString("OK Already connected to specified master")
 		return

@@ -72,6 +72,7 @@ func (s *Server) followLocked(host string, port int) bool {
 	was := s.repl.Replica.Load()
 	s.repl.link.Leave()
 	s.unblockAll(redirectTo(host, port))
+	s.resignAsPrimary()
 	s.becomeReplica()
 	s.throttleForAOF() // a pause for the disk would hold back the primary's stream
 	if !was {

@@ -148,6 +148,9 @@ func (r *scriptRun) admit(spec *core.Spec, found resolution, args [][]byte) (ref
 		if text := w.deniesWrites(c, spec, denied); text != "" {
 			return text
 		}
+		if denied&denyRecovering != 0 && w.s.bus == nil { // a script may pass as a read, but a cluster is down then
+			return resp.ErrLoading
+		}
 	}
 	if w.memory.oom && spec.Is(core.DenyOOM) && r.program.Flags&script.Declared == 0 {
 		return resp.ErrOOM

@@ -161,6 +161,7 @@ func New(o Options) (*Server, error) {
 	s.ks = ks
 	s.start.memory = ks.Memory().Used()
 	s.search = newSearch(s)
+	s.bindLostWrites()
 	s.snaps = s.newSnapshots()
 	s.bindPrimary()
 	if err := s.build(); err != nil {
@@ -361,6 +362,7 @@ func (s *Server) teardown() {
 	s.scripting.tenantHold.Close()
 	s.tasks.Wait()
 	s.aof.Close()
+	s.repl.lost.Close()
 	s.keyMoves.Close()
 	s.search.Close()
 	if s.janitor != nil {

@@ -183,6 +183,7 @@ func (run *shutdownRun) carry() {
 		close(run.decided)
 		return
 	}
+	s.repl.lost.ShutDown()
 	s.net.listeners.Close() // a script takes the end of its connection to mean that the port is free
 	close(run.decided)
 	s.Close()

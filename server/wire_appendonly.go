@@ -22,6 +22,8 @@ type appendOnly struct {
 	untried atomic.Bool
 	// replays: the file is loaded, and a later command may make a key live on.
 	replays atomic.Bool
+	// loaded: the node has started from a log, and not from its RDB file. It is constant once the node serves.
+	loaded bool
 }
 
 // importFiles is what CLUSTER SETSLOT asserts of core.Files, and what an atomic migration needs, to keep imported
@@ -62,6 +64,11 @@ func (a *appendOnly) StalledFor(now int64) int64 {
 func (a *appendOnly) Covers(offset int64) bool {
 	log := a.writeLog.StandIn()
 	return a.AOF.Covers(offset) && (log == nil || log.Covers(offset))
+}
+
+func (a *appendOnly) SavePosition() bool {
+	log := a.writeLog.StandIn()
+	return a.AOF.SavePosition() && (log == nil || log.SavePosition())
 }
 
 // WriteHere is appendonly.Writer.WriteHere for the file that replies wait for.
@@ -112,6 +119,9 @@ func (s *Server) bindAOF() {
 		Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Snapshots: s.snaps, Latency: &s.obs.latency, Host: aofHost{snapshotHost{s}},
 		Archive: s.repl.archive, Awaited: &s.barrier.awaited, FlushSleep: &s.env.Debug.AOFFlushSleep, Tasks: &s.tasks, Stopping: s.life.stopping,
 		Promised: s.repl.link.Promised,
+	}
+	if !s.repl.Clustered {
+		o.Clearing = s.repl.lost.Logged
 	}
 	s.aof.Init(o)
 	s.aof.writeLog.Init(appendonly.WriteLogOptions{

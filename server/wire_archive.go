@@ -44,6 +44,7 @@ func (h archiveHost) Node() archive.Node {
 		}
 	}
 	n.Loading = s.snaps.CurrentLoad() != nil
+	n.Serving = n.Serving && !s.recovering()
 	if s.bus == nil {
 		n.Slots = *slots.Full()
 		return n
@@ -52,7 +53,7 @@ func (h archiveHost) Node() archive.Node {
 	v := s.bus.latest.Load()
 	// A mark after a demotion would cost the node a full resynchronization.
 	n.Draining = n.Draining || v.IsReplica() && n.Serving
-	n.Serving = n.Serving && leased && !v.IsReplica() && !s.recovering()
+	n.Serving = n.Serving && leased && !v.IsReplica()
 	n.Unconfirmed = v.CommitRule().Unconfirmed
 	n.Slots, n.Changing, n.Importing, n.Pinning = v.WholeSlots(), v.Held, v.Incoming != nil, s.env.Pinning
 	n.ID, n.Shard, n.Cluster = v.MyID(), v.MyShardID(), v.ClusterID()

@@ -3,6 +3,7 @@ package server
 import (
 	"strconv"
 
+	"clusternode/internal/datasafety/lostwrites"
 	"clusternode/internal/netx/pausing"
 	"clusternode/internal/observe/health"
 	"clusternode/internal/storage/archive"
@@ -27,6 +28,12 @@ func (s *Server) health(isReplica bool) *health.Report {
 		Certificate: s.net.tls.Health(), Compression: s.memory.compression.shard.Status(),
 	}
 	f.Retained.Sets = s.repl.link.Retained().Health()
+	switch status := s.repl.lost.Status(); status.State {
+	case lostwrites.Waiting:
+		f.RecoveryWaitsFor = "its replicas to report what they have, at most " + lostwrites.Patience.String()
+	case lostwrites.Lost:
+		f.ReplicaAhead, f.Superseded = status.Ahead.Addr(), status.Superseded
+	}
 	if d&denyAppend != 0 {
 		f.AOFError = *s.aof.refusal.Load()
 	}

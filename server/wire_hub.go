@@ -114,7 +114,7 @@ func (s *Server) handlePublish(x *core.Ctx) {
 	var node *gossip.Node
 	if s.bus != nil {
 		node = s.bus.node
-	} else {
+	} else if !s.recovering() || s.repl.primary.ReplicaCount() > 0 { // sentinels publish during recovery too
 		x.ForcePropagate() // in a cluster, replicas get the message over the bus
 	}
 	limited := quota.Joined() && !tenant.Pinned()

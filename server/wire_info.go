@@ -21,7 +21,8 @@ func (s *Server) newInfoNode() *info.Node {
 		PubSub: s.hub, Tracking: &s.tracking,
 		Snapshots: s.snaps, AOF: &s.aof.AOF, WriteLog: &s.aof.writeLog, Archive: s.repl.archive,
 		Repl: &s.repl.State, Primary: s.repl.primary, Link: &s.repl.link, Failover: s.repl.failover,
-		Shared: s.shared, Migrate: &s.keyMoves, Sentinel: s.sentinel,
+		LostWrites: s.repl.lost,
+		Shared:     s.shared, Migrate: &s.keyMoves, Sentinel: s.sentinel,
 	}
 	if s.bus != nil {
 		n.Cluster = s.bus.Member

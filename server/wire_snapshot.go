@@ -13,6 +13,7 @@ func (s *Server) newSnapshots() *snapshot.Service {
 		Keyspace: s.ks, Config: s.cfg, Log: s.log, FS: s.fs, Repl: &s.repl.State, Settings: &s.env.Settings, Debug: &s.env.Debug,
 		Host: snapshotHost{s}, Tasks: &s.tasks, Stopping: s.life.stopping, Started: s.start.time, TenantPolicy: s.env.TenantPolicy,
 		Persisted: s.search.Indexer.Save, Replica: &s.repl.link, Successor: &s.aof.writeLog, Fail: s.fail,
+		Install: s.repl.lost.InstallDump,
 	})
 }
 

@@ -2,7 +2,6 @@ package member
 
 import (
 	"math"
-	"strings"
 	"time"
 
 	"clusternode/cluster"
@@ -46,7 +45,7 @@ func (b *Member) config() cluster.Config {
 		AllowReplicaMigration: c.Bool("cluster-allow-replica-migration"), ReplicaNoFailover: c.Bool("cluster-replica-no-failover"),
 		ValidityFactor: int(c.Int("cluster-replica-validity-factor")), ReplicaPing: time.Duration(c.Int("repl-ping-replica-period")) * time.Second,
 		Archive:    c.String("archive-url") != "",
-		Durability: modes[c.String("cluster-durability")], Cache: b.isCache(),
+		Durability: modes[c.String("cluster-durability")], Cache: b.cfg.IsCache(),
 		MinInSyncReplicas: int(c.Int("cluster-min-in-sync-replicas")),
 		Region:            c.String("cluster-region"), ActiveRegion: c.String("cluster-active-region"),
 		Voters: b.voters, Witness: b.witness, Autopilot: b.autopilotConfig(),
@@ -58,10 +57,6 @@ func (b *Member) config() cluster.Config {
 }
 
 var modes = map[string]cluster.Mode{"auto": cluster.ModeAuto, "async": cluster.ModeAsync, "sync": cluster.ModeSync}
-
-func (b *Member) isCache() bool {
-	return b.cfg.Int("maxmemory") > 0 && strings.HasPrefix(b.cfg.String("maxmemory-policy"), "allkeys-")
-}
 
 func (b *Member) manualFailoverTimeout() time.Duration {
 	return time.Duration(b.cfg.Int("cluster-manual-failover-timeout")) * time.Millisecond

@@ -123,6 +123,7 @@ func (a *AOF) Init(o Options) {
 	a.awaited, a.flushSleep, a.tasks, a.stopping = o.Awaited, o.FlushSleep, o.Tasks, o.Stopping
 	a.latency, a.archive, a.start = o.Latency, o.Archive, time.Now()
 	a.proof.promised, a.proof.ackDue = o.Promised, make(chan struct{}, 1)
+	a.clearing = o.Clearing
 	a.synced.Store(-1)
 	a.cleared.Store(NoBarrier)
 	a.rewrites.last = -1

@@ -28,7 +28,8 @@ const NoBarrier = math.MaxInt64
 type aofBarrier struct {
 	// cleared is the stream offset that is written, or fsynced with appendfsync always.
 	// It is NoBarrier while the AOF is off, is failing or has no base yet.
-	cleared atomic.Int64
+	cleared  atomic.Int64
+	clearing func(offset int64) // Options.Clearing; constant
 	// behindFsyncSince is when a write began that may be waiting for an fsync, in ns
 	// since Init; 0 if there is none.
 	behindFsyncSince atomic.Int64
@@ -95,13 +96,24 @@ func (a *AOF) StalledFor(now int64) int64 {
 func (w *Writer) publish() {
 	switch {
 	case w.fresh || w.a.failing.Load():
-		w.a.cleared.Store(NoBarrier)
+		w.a.clear(NoBarrier)
 	case w.a.strict.Load():
-		w.a.cleared.Store(w.a.synced.Load())
+		w.a.clear(w.a.synced.Load())
 	default:
-		w.a.cleared.Store(w.c.Offset())
+		w.a.clear(w.c.Offset())
 	}
 	w.a.advanced()
+}
+
+func (a *AOF) clear(offset int64) {
+	a.announce(offset)
+	a.cleared.Store(offset)
+}
+
+func (a *AOF) announce(offset int64) {
+	if a.clearing != nil {
+		a.clearing(offset)
+	}
 }
 
 // behindFsync marks the start of I/O that may have to wait for an fsync. The caller
@@ -111,7 +123,10 @@ func (w *Writer) behindFsync() (done func()) {
 		return func() {}
 	}
 	w.a.behindFsyncSince.Store(w.a.sinceStart())
-	stuck := time.AfterFunc(aofStuckAfter, w.a.advanced)
+	stuck := time.AfterFunc(aofStuckAfter, func() {
+		w.a.announce(NoBarrier)
+		w.a.advanced()
+	})
 	return func() {
 		stuck.Stop()
 		w.a.behindFsyncSince.Store(0)

@@ -12,7 +12,7 @@ import (
 	"clusternode/replication/replstate"
 )
 
-// Options are what an AOF needs. All fields are required.
+// Options are what an AOF needs. All fields but Clearing are required.
 type Options struct {
 	Config    *config.Config
 	Log       *redislog.Logger
@@ -25,6 +25,9 @@ type Options struct {
 
 	// Promised returns the offset that the node has acknowledged as a replica but not applied, or 0. It must not wait.
 	Promised func() int64
+
+	// Clearing is called with the next result of ClearedOffset, before any reply is released for it.
+	Clearing func(offset int64)
 
 	// Awaited is true while the owner of a held reply sleeps. Host.Advanced is called only then. Whoever sets it
 	// must read ClearedOffset afterwards, or it may miss an advance.

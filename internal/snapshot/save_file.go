@@ -131,11 +131,15 @@ func (d *dumpFile) finish(err error) error {
 	if d.f != nil {
 		_ = d.f.Close() // a second time after settle, which looked at the error
 	}
+	rename := d.rename
+	if d.s.install != nil {
+		rename = func() error { return d.s.install(d.temp, d.rename) }
+	}
 	switch {
 	case err == nil && d.installer != nil:
-		err = d.installer.Install(d.temp, d.rename)
+		err = d.installer.Install(d.temp, rename)
 	case err == nil:
-		err = d.rename()
+		err = rename()
 	case d.installer != nil:
 		d.installer.Abandon()
 	}

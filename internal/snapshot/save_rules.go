@@ -75,3 +75,6 @@ func (s *Service) HasSaveRules() bool { return len(s.saves.rules.Load().list) > 
 
 // MarkSaved sets rdb_changes_since_last_save to zero, after the AOF was loaded. The caller holds the gate.
 func (s *Service) MarkSaved() { s.saves.base.Store(s.host.Changes()) }
+
+// Saved reports whether nothing has changed since the last save or MarkSaved. The caller holds the gate.
+func (s *Service) Saved() bool { return s.host.Changes() == s.saves.base.Load() }

@@ -70,6 +70,8 @@ type Options struct {
 	TenantPolicy func(db int) string
 	// Fail ends the node with an error, without saving. Only a synchronous replica needs it.
 	Fail func(error)
+	// Install, if not nil, is called when an RDB file is complete under the name temp, and must call rename.
+	Install func(temp string, rename func() error) error
 	// Replica may be nil.
 	Replica Replica
 	// Successor may be nil.
@@ -109,6 +111,7 @@ type Service struct {
 	// Constant after New.
 	persisted func()
 	fail      func(error)
+	install   func(temp string, rename func() error) error
 	replica   Replica
 	successor Successor
 	ks        *keyspace.Keyspace
@@ -135,7 +138,7 @@ func New(o Options) *Service {
 	s := &Service{
 		ks: o.Keyspace, persisted: o.Persisted, cfg: o.Config, log: o.Log, fs: o.FS, repl: o.Repl, settings: o.Settings, debug: o.Debug,
 		host: o.Host, tasks: o.Tasks, stopping: o.Stopping, tenantPolicy: o.TenantPolicy, indexes: noIndexes{}, replica: o.Replica,
-		successor: o.Successor, fail: o.Fail,
+		successor: o.Successor, fail: o.Fail, install: o.Install,
 	}
 	s.bindSaving(o.Config, o.Started)
 	return s

@@ -20,6 +20,8 @@ import (
 type Replica struct {
 	// ClientID identifies its connection for CutOff. Set it before Sync.
 	ClientID int64
+	// Covered is replication.Answer.Covers. Set it before Sync, and only for a replica that has sent its last write.
+	Covered bool
 
 	p      *Primary
 	hangUp func() // lets the connection end

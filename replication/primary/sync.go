@@ -2,7 +2,6 @@ package primary
 
 import (
 	"crypto/rand"
-	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -188,7 +187,7 @@ func (p *Primary) beginSync(r *Replica, at snapshot.Start, body syncBody) bool {
 	}
 	st := syncStart{cursor: cursor, body: body}
 	if !r.old {
-		st.head = fmt.Appendf(nil, "+FULLRESYNC %s %d\r\n", at.ID, at.Offset)
+		st.head = replication.AppendFullResync(nil, at.ID, at.Offset, r.Covered)
 	}
 	r.state.Store(int32(replicaServed))
 	r.wroteAt.Store(p.sinceStart())

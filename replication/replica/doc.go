@@ -21,5 +21,6 @@
 // batching.go lets an unused replica read less often. receipts.go acknowledges that queue in a synchronous shard. guard.go asks whether data may be replaced, and
 // retain.go keeps the files of replaced data. expiry.go expires the keys that clients write to a writable
 // replica. stats.go and data_age.go report to INFO and to the cluster. verify.go connects package verify.
+// lost_writes.go is for a primary that has crashed outside a cluster.
 // diverged.go handles a command that fails, and diverged_resync.go the resynchronization under the autopilot.
 package replica

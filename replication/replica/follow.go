@@ -36,6 +36,10 @@ type follower struct {
 	// leaving means that it will soon be over, and sends no more receipts.
 	leaving atomic.Bool
 
+	directed atomic.Bool // see lost_writes.go
+	// lastWrite is the offset after which the stream has changed no data, or -1 before the first connection.
+	lastWrite atomic.Int64
+
 	retryFactor int    // see backoff.go; only run uses it
 	failures    int    // attempts since the stream last flowed; likewise
 	lastLine    string // of the handshake, which says why it failed; likewise
@@ -50,6 +54,7 @@ type follower struct {
 
 func newFollower(link *Link, host string, port int) *follower {
 	f := &follower{link: link, host: host, port: port, done: make(chan struct{}), retryFactor: 1}
+	f.lastWrite.Store(-1)
 	f.ctx, f.halt = context.WithCancel(context.Background())
 	return f
 }
@@ -135,6 +140,9 @@ func (f *follower) session() (flowed bool) {
 		f.fail("the primary does not reply", Sync)
 		l.log.Warning("Timeout connecting to the MASTER...")
 		return false
+	case answer.Text == "-"+errtext.ReplicaIsAhead:
+		f.keepLostWrites()
+		return false
 	case err != nil || answer.Kind == replication.AnswerLater:
 		f.fail(f.lastLine, Sync)
 		return false
@@ -150,6 +158,7 @@ func (f *follower) session() (flowed bool) {
 			return false
 		}
 		f.room = room{}
+		f.lastWrite.Store(l.repl.Stream.Offset())
 	}
 	f.backOff(nil)
 	// A primary that knows only SYNC would answer REPLCONF ACK with an error. One that sends a payload without a
@@ -180,6 +189,8 @@ func (f *follower) introduction() replication.HandshakeOptions {
 	f.member, f.compresses = o.Member, o.Compresses
 	if c.Bool("cluster-enabled") {
 		o.ClusterDatabases, o.PinnedFrom = int(c.Int("cluster-databases")), int(c.Int("cluster-pinned-from"))
+	} else {
+		f.describeWrites(&o)
 	}
 	if o.Port == 0 && c.Bool("tls-replication") {
 		o.Port = int(c.Int("tls-port"))
@@ -243,6 +254,8 @@ func (f *follower) connected() {
 	l := f.link
 	l.unapplied.Store(0)
 	l.failure.Store(nil)
+	f.directed.Store(false)
+	f.lastWrite.CompareAndSwap(-1, l.repl.Stream.Offset())
 	l.heard.Store(l.sinceStart())
 	l.set(Connected)
 	l.node.LinkChanged()

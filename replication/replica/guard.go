@@ -64,7 +64,9 @@ func (f *follower) refuses() bool {
 // admitSnapshot returns an error unless the snapshot that a announces may replace the data.
 func (f *follower) admitSnapshot(a replication.Answer) error {
 	l := f.link
-	f.verdict = f.judge(a.ID == l.repl.Identity().ID && a.Offset >= l.repl.Stream.Offset() && !l.Edited())
+	later := a.ID == l.repl.Identity().ID && a.Offset >= l.repl.Stream.Offset() && !l.Edited()
+	streamID, _ := l.StreamPosition()
+	f.verdict = f.judge(later || a.Covers && streamID != "")
 	if !f.verdict.Allows() {
 		return errors.New("this replica keeps its data, because " + f.verdict.Reason)
 	}

@@ -13,6 +13,7 @@ type failure struct {
 	cause string
 	// passes is the first state that shows that the cause is gone.
 	passes State
+	ahead  bool    // the primary has lost writes that this replica has; see lost_writes.go
 	noRoom *noRoom // nil for other causes; see sync_room.go
 }
 
@@ -61,6 +62,7 @@ func (l *Link) Health() health.Link {
 	h.Mismatch, h.Unverified = verified.Mismatch, verified.Overdue
 	if last := l.failure.Load(); last != nil && state < last.passes {
 		h.Syncing, h.Failure = false, last.cause
+		h.Ahead = last.ahead
 		h.NoRoom = last.noRoom != nil
 		h.NoMemory = h.NoRoom && last.noRoom.memory
 	}

@@ -201,7 +201,7 @@ func (l *Link) Start() {
 			l.AcceptDivergedData()
 		}
 		if host, port, ok := l.Primary(); ok && l.follower == nil {
-			l.newFollower(host, port)
+			l.newFollower(host, port, false)
 		}
 	})
 }
@@ -238,7 +238,7 @@ func (l *Link) Follow(host string, port int) {
 	l.downSince.Store(0)
 	l.failure.Store(nil)
 	l.refusal.Store(nil)
-	l.newFollower(host, port)
+	l.newFollower(host, port, true)
 }
 
 // Forget clears the link when the node is promoted. The caller holds the gate and has called Leave.
@@ -254,8 +254,9 @@ func (l *Link) Forget() {
 }
 
 // newFollower starts a follower; the world is stopped, or the node not started.
-func (l *Link) newFollower(host string, port int) {
+func (l *Link) newFollower(host string, port int, directed bool) {
 	f := newFollower(l, host, port)
+	f.directed.Store(directed)
 	l.mu.Lock()
 	if l.follower != nil {
 		f.prev = l.follower.done

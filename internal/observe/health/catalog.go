@@ -195,8 +195,8 @@ var Catalog = []State{
 	// Repair: Wait.
 	{Kind: Loading, Alert: ProblemAlert},
 	// A [restarted primary](../data/replication.md#restart-of-a-cluster-primary) waits for a node that may have newer
-	// data.
-	// Repair: Start that node.
+	// data. Outside a cluster, it may have [lost writes](../data/replication.md#crash-of-a-standalone-primary).
+	// Repair: Start that node, or run the command that `check` prints.
 	{Kind: Recovering, Alert: ProblemAlert},
 	// A node replies BUSY.
 	// Repair: SCRIPT KILL.

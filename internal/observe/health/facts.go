@@ -40,6 +40,8 @@ type Facts struct {
 	ProxyUnreachable     string // the node to which the proxy cannot open a link, and why
 	Rival                string // a replica whose data this restarted primary cannot compare with its own
 	RecoveryWaitsFor     string // what this restarted primary waits for
+	ReplicaAhead         string // outside a cluster: the replica with the writes that this primary has lost
+	Superseded           bool   // with ReplicaAhead: the primary has accepted other writes since
 	AwaitsPrimary        bool   // it is the best replica of a failed primary, but has only loaded its files
 	DiskHangs            bool
 	Starved              bool // its cluster timers run late
@@ -76,6 +78,7 @@ type Link struct {
 	Failure  string // why the last attempt failed, if known
 	Diverged string // the command that it could not apply
 	Refusal  string // why it keeps its data instead of taking a snapshot
+	Ahead    bool   // it has writes that its primary has lost in a crash, outside a cluster
 	NoRoom   bool   // Failure says that it has no room for the snapshot
 	NoMemory bool   // with NoRoom: the cause is its memory, and not its disk
 

@@ -71,6 +71,8 @@ func (f *Facts) judgeService(l *findings) {
 	switch {
 	case f.Loading && !(f.Replica && f.Link.Syncing):
 		l.add(Loading, "INFO persistence", "is loading its data and replies LOADING. Wait for it. To see the progress, run:")
+	case f.ReplicaAhead != "":
+		f.judgeLostWrites(l)
 	case f.Recovering && f.Rival != "":
 		l.add(Recovering, "", "has restarted, and cannot tell whether its data or that of replica %s is newer. To keep the replica's data, "+
 			"run CLUSTER FAILOVER TAKEOVER on the replica. To keep this node's data, stop the replica, move its RDB file and its AOF directory away, "+
@@ -94,6 +96,15 @@ func (f *Facts) judgeService(l *findings) {
 	case f.Paused:
 		l.add(Paused, "CLIENT UNPAUSE", "holds writes because of CLIENT PAUSE. Unless it protects a failover or the source of a cutover, end the pause:")
 	}
+}
+
+func (f *Facts) judgeLostWrites(l *findings) {
+	choice := "Unless a sentinel promotes that replica, choose"
+	if f.Superseded {
+		choice = "This node has accepted other writes since, so no sentinel decides by itself. Choose"
+	}
+	l.add(Recovering, "REPLICAOF NO ONE", "refuses writes, because it has lost writes in a crash that replica %s has. "+
+		"%s the node whose data you want to keep, and run on it:", f.ReplicaAhead, choice)
 }
 
 func (f *Facts) judgeLimits(l *findings) {
@@ -187,6 +198,9 @@ func (f *Facts) judgeReplica(l *findings) {
 	switch link := f.Link; {
 	case link.Refusal != "":
 		f.judgeRefusal(l)
+	case link.Ahead:
+		l.add(KeepsData, "REPLICAOF NO ONE", "keeps its data and does not synchronize, because %s. Unless a sentinel "+
+			"promotes this replica, choose the node whose data you want to keep, and run on it:", link.Failure)
 	case link.NoRoom && link.NoMemory:
 		l.add(NoRoom, "", "keeps its data and does not synchronize, because %s. %s. It tries again within a minute.",
 			link.Failure, NoMemoryAdvice)

@@ -10,6 +10,7 @@ import (
 	"clusternode/internal/access/proxy"
 	"clusternode/internal/appendonly"
 	"clusternode/internal/command/core"
+	"clusternode/internal/datasafety/lostwrites"
 	"clusternode/internal/netx/listen"
 	"clusternode/internal/netx/pausing"
 	"clusternode/internal/observe/health"
@@ -69,6 +70,8 @@ type Node struct {
 	Primary  *primary.Primary // feeds this node's replicas
 	Link     *replica.Link    // connects this node to its primary
 	Failover *failover.Failover
+
+	LostWrites *lostwrites.Guard
 
 	Cluster  *member.Member // nil without cluster support
 	Shared   *sharing.Service

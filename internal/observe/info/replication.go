@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 
+	"clusternode/internal/datasafety/lostwrites"
 	"clusternode/internal/search"
 	"clusternode/metrics"
 	"clusternode/replication"
@@ -55,6 +56,19 @@ var replicationSection = section{Title: "Replication", Items: []item{
 			As("replica_verify_mismatch").Saying("1 if the last verification found a difference."),
 		gauge("replica_verify_last_time", func(s *sample) int64 { return s.Link.Verifier().Status().Time }).
 			As("replica_verify_last_timestamp_seconds").Saying("Unix time of the last verification."),
+	),
+	metrics.If(func(s *sample) bool { return s.lostWrites().State != lostwrites.Serving },
+		text("crash_recovery", (*sample).crashRecovery).
+			Saying("While a standalone primary refuses writes after a crash: `waiting` for its replicas, `lost-writes` "+
+				"if one has newer data, or `failover` if a sentinel should promote that one."),
+	),
+	metrics.If(func(s *sample) bool { return s.lostWrites().State == lostwrites.Lost },
+		text("crash_recovery_replica", func(s *sample) string { return s.lostWrites().Ahead.Addr() }).
+			Saying("Address of the replica with the newest data."),
+		text("crash_recovery_replid", func(s *sample) string { return s.lostWrites().Ahead.ReplID }).
+			Saying("Its replication ID."),
+		gauge("crash_recovery_offset", func(s *sample) int64 { return s.lostWrites().Ahead.Offset }).
+			Saying("Offset of its last write."),
 	),
 	connected("connected_slaves", primary.KindReplica).
 		Saying("Replicas that count for WAIT, or will after their full resynchronization."),
@@ -175,6 +189,18 @@ func (s *sample) replicaPriority() int64 {
 	}
 	return s.Config.Int("replica-priority")
 }
+
+func (s *sample) crashRecovery() string {
+	switch status := s.lostWrites(); {
+	case status.Yields:
+		return "failover"
+	case status.State == lostwrites.Lost:
+		return "lost-writes"
+	}
+	return "waiting"
+}
+
+func (s *sample) lostWrites() *lostwrites.Status { return s.cache.lostWrites.get(s.LostWrites.Status) }
 
 func (s *sample) linkStatus() string {
 	if s.link().Up {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"clusternode/internal/appendonly"
+	"clusternode/internal/datasafety/lostwrites"
 	"clusternode/internal/observe/meminfo"
 	"clusternode/internal/sentinel"
 	"clusternode/internal/snapshot"
@@ -34,6 +35,7 @@ type sample struct {
 		load         lazy[*snapshot.Loading]
 		archive      lazy[archive.Info]
 		primaryLink  lazy[replica.Stats]
+		lostWrites   lazy[lostwrites.Status]
 		replicas     lazy[[][]*primary.Replica]
 		clusterInfo  lazy[map[string]int64]
 		sentinel     lazy[sentinel.Status]

@@ -35,6 +35,11 @@ func (m *Machine) onPong(l *link, v resp.Value) {
 			in.scriptKillSent = true
 			m.send(in, nil, "SCRIPT", "KILL")
 		}
+	case code == "READONLY": // see lost_writes.go
+		if in.report.crash.replID == "" {
+			in.info.soon()
+		}
+		m.warnOnError(in, "PING")(v)
 	case v.IsError():
 		m.warnOnError(in, "PING")(v)
 	default:
@@ -68,7 +73,7 @@ func (m *Machine) checkSubjectivelyDown(in *instance) {
 	down := in.link.silentSince != 0 && m.due(in.link.silentSince+g.downAfter)
 	if in.role == rolePrimary {
 		down = down || in.reportedRole == roleReplica && g.failover.state != reconfiguring && m.due(in.roleSince+g.downAfter+2*m.timers.info) ||
-			g.rebootedAt != 0 && m.due(g.rebootedAt+g.rebootDownAfter)
+			g.rebootedAt != 0 && m.due(g.rebootedAt+g.rebootDownAfter) || yields(g)
 	}
 	switch {
 	case down == in.sdown():

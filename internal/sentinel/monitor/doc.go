@@ -13,5 +13,5 @@
 //
 // Start reading at machine.go. detect.go, elect.go and failover.go follow a failover in order, and repair.go
 // reconfigures the instances that missed it. data.go decides whether a replica has the primary's data, and demote.go
-// stops a replaced primary from accepting writes.
+// stops a replaced primary from accepting writes. lost_writes.go replaces a primary that has crashed and is back.
 package monitor

@@ -132,7 +132,7 @@ func (m *Machine) announcePromotion(g *group) {
 	m.event(Warning, "+failover-state-reconf-slaves", g.primary)
 	m.runReconfigScript(g, "leader", g.primary.addr, f.promoted.addr)
 	// Every write that the old primary still accepts will be lost, so it does not wait for its turn.
-	if !f.handover && !g.primary.sdown() {
+	if !f.handover && (!g.primary.sdown() || yields(g)) {
 		m.demote(g.primary)
 	}
 	for in := range g.instances {

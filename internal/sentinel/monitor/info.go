@@ -22,7 +22,7 @@ func (m *Machine) infoPeriod(in *instance) Millis {
 		return backoff(&in.info, in.reconfSentAt, urgent)
 	case m.now-in.created < m.timers.info: // Servers that start together are discovered without a long wait.
 		return backoff(&in.info, in.created-400, urgent)
-	case in.report.pausesWrites(), g.postponed.pending(),
+	case in.report.pausesWrites(), g.postponed.pending(), g.primary.report.crash.state != "",
 		in.role == roleReplica && (g.primary.sdown() || f.state != noFailover || !in.report.linkUp || m.misconfigured(in)):
 		return urgent
 	}
@@ -82,6 +82,9 @@ func (m *Machine) onReport(in *instance, r report) {
 	m.demoteIfReplaced(in)
 	if in.role == rolePrimary {
 		m.discoverReplicas(g, r.replicas)
+		if r.crash.replica.port != 0 {
+			m.discoverReplicas(g, []address{r.crash.replica})
+		}
 	} else {
 		m.repair(in)
 	}

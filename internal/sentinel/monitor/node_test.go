@@ -24,6 +24,7 @@ type node struct {
 	refuses                bool   // it wants a password that the sentinels lack
 	announcesAlias         bool   // its primary lists it under its second address
 	pausedUntil            Millis // CLIENT PAUSE WRITE
+	lost                   *lostWrites
 
 	source      netip.AddrPort // invalid on a primary
 	sourceIP    netip.Addr     // as given to REPLICAOF, which may be an alias
@@ -50,8 +51,10 @@ func (w *world) newID() string { return fmt.Sprintf("%040x", w.rand.Uint64()) }
 func (n *node) addr() netip.AddrPort { return netip.AddrPortFrom(hostIP(n.host), uint16(n.port)) }
 func (n *node) hostNumber() int      { return n.host }
 func (n *node) isPrimary() bool      { return !n.source.IsValid() }
-func (n *node) writable() bool       { return n.running && !n.hung && n.isPrimary() && !n.paused() }
-func (n *node) paused() bool         { return n.handover != nil || n.w.now < n.pausedUntil }
+func (n *node) writable() bool {
+	return n.running && !n.hung && n.isPrimary() && !n.paused() && n.lost == nil
+}
+func (n *node) paused() bool { return n.handover != nil || n.w.now < n.pausedUntil }
 
 // announced is the address under which the node's primary lists it.
 func (n *node) announced() netip.Addr {
@@ -82,7 +85,7 @@ func (n *node) kill() {
 }
 
 func (n *node) follow(source netip.AddrPort) {
-	n.sourceIP = source.Addr()
+	n.sourceIP, n.lost = source.Addr(), nil
 	if source = withoutAlias(source); source != n.source {
 		n.source, n.linkLostAt = source, n.w.now
 		n.loseLink()
@@ -90,6 +93,7 @@ func (n *node) follow(source netip.AddrPort) {
 }
 
 func (n *node) promote() {
+	n.lost = nil
 	if !n.isPrimary() {
 		n.source, n.previousReplID, n.replID = netip.AddrPort{}, n.replID, n.w.newID()
 		n.loseLink()
@@ -117,7 +121,8 @@ func (n *node) tick() {
 	default:
 		source := w.serverAt(n.source).(*node)
 		switch {
-		case !source.running || !w.reachable(n.host, source.host) || !source.isPrimary() && !source.linkUp:
+		case !source.running || !w.reachable(n.host, source.host) || !source.isPrimary() && !source.linkUp,
+			source.lost != nil:
 			n.loseLink()
 		case n.syncedAt == 0:
 			n.syncedAt = w.now + n.syncTime
@@ -182,6 +187,8 @@ func (n *node) run(c *wire, args []string) resp.Value {
 	switch name := args[0]; {
 	case n.loading && (name == "PING" || name == "SLAVEOF"):
 		return failure("LOADING Redis is loading the dataset in memory")
+	case name == "PING" && n.yields():
+		return failure("READONLY This master has lost writes in a crash")
 	case name == "PING":
 		return status("PONG")
 	case name == "INFO":
@@ -266,6 +273,9 @@ func (n *node) info() string {
 	}
 	if n.aof {
 		b.WriteString("aof_enabled:1\r\n")
+	}
+	if n.lost != nil {
+		b.WriteString(n.lostInfo())
 	}
 	if n.isPrimary() {
 		return b.String() + "role:master\r\n"

@@ -22,6 +22,7 @@ type report struct {
 	hasKeys, loading, aof bool
 	buffersOnDisk         bool // a replica has not caught up after a full resynchronization
 	indexes               indexstate.State
+	crash                 crashRecovery
 
 	// Only replicas report these.
 	source    address
@@ -70,6 +71,14 @@ func parseReport(text string) (report, error) {
 			r.buffersOnDisk = value != "0"
 		case indexstate.InfoField:
 			r.indexes = indexstate.Parse(value)
+		case "crash_recovery":
+			r.crash.state = value
+		case "crash_recovery_replica":
+			r.crash.parseReplica(value)
+		case "crash_recovery_replid":
+			r.crash.replID = value
+		case "crash_recovery_offset":
+			number(&r.crash.offset)
 		case "loading":
 			r.loading = value == "1"
 		case "aof_enabled":

@@ -22,7 +22,9 @@ func (m *Machine) eligible(r *instance, kind failoverKind) bool {
 	switch {
 	case r.sdown(), !r.link.commands.up(), m.now-r.link.lastOK > 5*m.timers.ping,
 		r.infoAt == 0, m.now-r.infoAt > infoValidity,
-		r.report.priority == 0, r.report.linkDown > maxLinkDown, m.wouldLoseData(r, kind):
+		r.report.priority == 0, m.wouldLoseData(r, kind):
+		return false
+	case r.report.linkDown > maxLinkDown && !hasLostWrites(r): // The primary may have been loading for long.
 		return false
 	case sameServer(r, g.primary) && !g.primary.sdown():
 		return false

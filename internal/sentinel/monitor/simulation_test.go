@@ -265,6 +265,8 @@ func TestSimulation(t *testing.T) {
 			w.checkReturnOfPrimary()
 			w.run(2 * failoverTimeout)
 			w.checkPausedFailover(w.between(10_000, 20_000))
+			w.run(2 * failoverTimeout)
+			w.checkCrashWithLostWrites(w.between(0, 20*downAfter))
 			for _, p := range w.sentinels {
 				reloaded, err := New(testEnv(""), p.file)
 				require.NoError(t, err)

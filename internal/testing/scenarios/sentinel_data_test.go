@@ -3,6 +3,9 @@
 package scenarios
 
 import (
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -37,6 +40,55 @@ func TestSentinelDoesNotPromoteEmptyReplica(t *testing.T) {
 		s.set("failover-timeout", "10000")
 		s.failover()
 		replica.await("role", "master")
+	})
+}
+
+// TestSentinelPromotesReplicaOfRestartedPrimary restarts a primary without its data before a sentinel has missed it.
+func TestSentinelPromotesReplicaOfRestartedPrimary(t *testing.T) {
+	kinds := []string{ours + " " + ours, ours + " " + specSentinel, specSentinel + " " + ours}
+	inParallel(t, kinds, func(t *testing.T, kinds string) {
+		sentinelKind, replicaKind, _ := strings.Cut(kinds, " ")
+		g := startGroup(t, ours, 0, "--save", "")
+		replica := start(t, binary(t, replicaKind), "--replicaof", "127.0.0.1", g.primary.port())
+		g.replicas = []*node{replica}
+		s := g.monitor([]string{sentinelKind})
+		g.primary.do("SET", "k", "v")
+		replica.until("the key", func() bool { return replica.text("GET", "k") == "v" })
+		g.primary.Crash()
+		require.NoError(t, g.primary.Restart())
+		if sentinelKind != ours {
+			s.set("down-after-milliseconds", "3000")
+		}
+		g.awaitPrimary(replica)
+		g.primary.awaitReplicaOf(replica)
+		assert.Equal(t, "v", g.primary.text("GET", "k"))
+	})
+}
+
+// TestPrimaryWithAOFRecoversFromKill kills a primary while its replica is ahead by an unacknowledged write.
+func TestPrimaryWithAOFRecoversFromKill(t *testing.T) {
+	inParallel(t, []string{"intact", "truncated"}, func(t *testing.T, damage string) {
+		g := startGroup(t, ours, 1, "--appendonly", "yes")
+		primary, replica := g.primary, g.replicas[0]
+		primary.do("SET", "acknowledged", strings.Repeat("v", 1000))
+		primary.do("DEBUG", "AOF-FLUSH-SLEEP", "100000000")
+		require.NoError(t, primary.conn().Send("SET", "unacknowledged", "v"))
+		replica.until("both keys", func() bool { return replica.number("DBSIZE") == 2 })
+		primary.Crash()
+		if damage == "truncated" {
+			files, err := filepath.Glob(filepath.Join(primary.Dir, "appendonlydir", "*.incr.aof"))
+			require.NoError(t, err)
+			require.NoError(t, os.Truncate(files[len(files)-1], 500))
+		}
+		require.NoError(t, primary.Restart())
+		if damage == "truncated" {
+			primary.await("crash_recovery", "failover")
+			assert.EqualValues(t, 2, replica.number("DBSIZE"))
+			return
+		}
+		primary.do("SET", "later", "v")
+		replica.until("the next write", func() bool { return replica.text("GET", "later") == "v" })
+		assert.NotContains(t, replica.text("INFO", "persistence"), "retained")
 	})
 }
 

@@ -116,38 +116,77 @@ func failoverEvents(t *testing.T, kind string) map[string][]string {
 	return result
 }
 
-// TestSentinelCoordinatedFailoverLosesNoWrite increments counters on whichever node accepts writes. Each reply must be the previous
-// one plus 1; only a lost connection leaves the outcome of an increment unknown.
 func TestSentinelCoordinatedFailoverLosesNoWrite(t *testing.T) {
 	inParallel(t, []string{ours, specSentinel}, func(t *testing.T, kind string) {
-		g := startGroup(t, kind, 2)
-		leader := g.monitor([]string{ours, ours, specSentinel})
-		nodes := append([]*node{g.primary}, g.replicas...)
-		var stop atomic.Bool
-		var writers sync.WaitGroup
-		halt := func() { stop.Store(true); writers.Wait() }
-		defer halt()
-		var acknowledged [3]atomic.Int64
+		failOverUnderWrites(t, kind, "COORDINATED")
+	})
+}
+
+func TestSentinelPlainFailoverLosesNoWrite(t *testing.T) {
+	inParallel(t, []string{ours, specSentinel}, func(t *testing.T, kind string) { failOverUnderWrites(t, kind) })
+}
+
+// failOverUnderWrites increments counters on whichever node accepts writes. Each reply must be the previous
+// one plus 1; only a lost connection leaves the outcome of an increment unknown.
+func failOverUnderWrites(t *testing.T, kind string, options ...string) {
+	g := startGroup(t, kind, 2)
+	leader := g.monitor([]string{ours, ours, specSentinel})
+	nodes := append([]*node{g.primary}, g.replicas...)
+	var stop atomic.Bool
+	var writers sync.WaitGroup
+	halt := func() { stop.Store(true); writers.Wait() }
+	defer halt()
+	var acknowledged [3]atomic.Int64
+	for i := range acknowledged {
+		writers.Go(func() { incrementOnAnyPrimary(t, nodes, "counter"+strconv.Itoa(i), &acknowledged[i], &stop) })
+	}
+	awaitWrites := func() {
 		for i := range acknowledged {
-			writers.Go(func() { incrementOnAnyPrimary(t, nodes, "counter"+strconv.Itoa(i), &acknowledged[i], &stop) })
+			from := acknowledged[i].Load()
+			leader.until("acknowledged writes", func() bool { return t.Failed() || acknowledged[i].Load() > from+20 })
 		}
-		awaitWrites := func() {
-			for i := range acknowledged {
-				from := acknowledged[i].Load()
-				leader.until("acknowledged writes", func() bool { return t.Failed() || acknowledged[i].Load() > from+20 })
-			}
-		}
-		awaitWrites()
-		leader.failover("COORDINATED")
-		promoted := g.replicas[0]
-		g.awaitPrimary(promoted)
-		g.primary.awaitReplicaOf(promoted)
-		awaitWrites()
-		halt()
-		for i := range acknowledged {
-			assert.GreaterOrEqual(t, promoted.number("GET", "counter"+strconv.Itoa(i)), acknowledged[i].Load())
-		}
-		assert.Equal(t, "0", promoted.info("sync_full"))
+	}
+	awaitWrites()
+	leader.failover(options...)
+	promoted := g.replicas[0]
+	g.awaitPrimary(promoted)
+	g.primary.awaitReplicaOf(promoted)
+	awaitWrites()
+	halt()
+	for i := range acknowledged {
+		assert.GreaterOrEqual(t, promoted.number("GET", "counter"+strconv.Itoa(i)), acknowledged[i].Load())
+	}
+	assert.Equal(t, "0", promoted.info("sync_full"))
+	assert.NotContains(t, leader.Log(), "without a pause of writes")
+}
+
+// TestSentinelPlainFailoverWaitsForReplica keeps the replica from applying a write until the failover has begun.
+func TestSentinelPlainFailoverWaitsForReplica(t *testing.T) {
+	inParallel(t, []string{ours, specSentinel}, func(t *testing.T, kind string) {
+		g := startGroup(t, kind, 1)
+		replica, s := g.replicas[0], g.monitor([]string{ours})
+		g.primary.do("SET", "k", "old")
+		replica.until("the key", func() bool { return replica.text("GET", "k") == "old" })
+		replica.do("CLIENT", "PAUSE", longTime, "WRITE")
+		g.primary.do("SET", "k", "new")
+		s.do("SENTINEL", "FAILOVER", groupName)
+		s.logs("+failover-state-wait-promotion")
+		replica.do("CLIENT", "UNPAUSE")
+		g.awaitPrimary(replica)
+		g.primary.awaitReplicaOf(replica)
+		assert.Equal(t, "new", replica.text("GET", "k"))
+	})
+}
+
+func TestSentinelPlainFailoverWithoutHandover(t *testing.T) {
+	inParallel(t, []string{ours, specSentinel}, func(t *testing.T, kind string) {
+		g := startGroup(t, kind, 1)
+		g.primary.do("ACL", "SETUSER", "default", "-failover")
+		s := g.monitor([]string{ours})
+		s.failover()
+		g.awaitPrimary(g.replicas[0])
+		g.primary.awaitReplicaOf(g.replicas[0])
+		assert.Contains(t, s.Log(), "without a pause of writes, because the primary has refused FAILOVER")
 	})
 }
 
