@@ -196,3 +196,26 @@ func TestEmptyPrimaryWaitsForAllReplicas(t *testing.T) {
 	require.Equal(t, ":1", ahead.do("DBSIZE"))
 	require.Equal(t, ":1", chained.do("DBSIZE"))
 }
+
+func TestDefaultLogDecidesWhetherWritesAreLost(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	p := startStandalone(t, nil, defaultPersistence)
+	r := startStandalone(t, p)
+	p.write(t, "a", r)
+	p.crash(t)
+	synced(t, p.testNode, r.testNode)
+	require.Equal(t, ":1", p.do("DBSIZE"))
+
+	logs, err := filepath.Glob(filepath.Join(p.dir(), "dump.rdb.*", "*", "*.incr.aof"))
+	require.NoError(t, err)
+	last := logs[len(logs)-1]
+	before, err := os.Stat(last)
+	require.NoError(t, err)
+	p.write(t, "lost", r)
+	p.s.Close()
+	require.NoError(t, os.Truncate(last, before.Size()))
+	p.start(t)
+	p.awaitState(t, lostwrites.Lost)
+	require.Equal(t, ":2", r.do("DBSIZE"))
+}

@@ -87,8 +87,8 @@ func Open(cfg *config.Config, log *redislog.Logger) *Store {
 	}
 	s.describeDamaged()
 	sets := readSets(cfg.String("dir"))
-	for _, set := range sets { // a set of release 0.5.0 may be the only copy of a slot too
-		set.Kept = set.Kept || s.clustered && !set.Temporary && !set.Permanent()
+	for _, set := range sets { // a set of an earlier release may be the last copy too
+		set.Kept = set.Kept || !set.Temporary && !set.Permanent()
 	}
 	s.sets.Store(&sets)
 	s.sweep()
@@ -205,7 +205,7 @@ func (s *Store) add(d Data, fill func(dir string) (bytes int64, err error)) (_ s
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, filemode.Dir)); err != nil {
 		return "", err
 	}
-	set := &Set{Reason: d.Reason, Rank: d.Rank, Kept: s.clustered && !d.Temporary, Temporary: d.Temporary}
+	set := &Set{Reason: d.Reason, Rank: d.Rank, Kept: !d.Temporary, Temporary: d.Temporary}
 	if s.clustered {
 		set.End = d.End
 	}

@@ -163,9 +163,19 @@ func TestExpiryCountsAcrossRestarts(t *testing.T) {
 	for age, want := range map[time.Duration]string{23 * time.Hour: "data", 25 * time.Hour: ""} {
 		f := open(t, t.TempDir())
 		f.now = func() time.Time { return time.Now().Add(-age) }
-		f.keep("data", Data{})
+		f.keep("data", Data{Temporary: true})
 		require.Equal(t, want, open(t, f.root).kept())
 	}
+}
+
+func TestLastCopyOfAStandaloneNodeNeverExpires(t *testing.T) {
+	f := open(t, t.TempDir())
+	f.now = func() time.Time { return time.Now().Add(-10 * lifetime) }
+	f.keep("data", Data{})
+	f = open(t, f.root)
+	require.Equal(t, "data", f.kept())
+	require.EqualValues(t, -1, f.Current().ExpireTime())
+	require.Zero(t, f.Health()[0].Expires)
 }
 
 func TestShortDisk(t *testing.T) {

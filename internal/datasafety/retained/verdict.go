@@ -103,7 +103,10 @@ func (s *Store) announce(set *Set) {
 	}
 	until := set.Expires.Format(time.RFC3339)
 	if set.Kept || set.Permanent() {
-		until = "you dismiss or delete them"
+		until = "you delete them"
+		if s.clustered {
+			until = "you dismiss or delete them"
+		}
 	}
 	s.log.Warning("Earlier data files are retained in %s until %s, because %s. If keys are missing, load them with "+
 		"'clusternode cluster restore HOST:PORT --from %[1]s --missing-only', which also brings back keys that were "+

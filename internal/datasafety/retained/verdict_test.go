@@ -189,7 +189,7 @@ func TestSetOfAnEarlierReleaseStays(t *testing.T) {
 	require.Equal(t, []string{"retained.2/"}, m.all())
 	require.Len(t, m.Health(), 1)
 	require.FileExists(t, filepath.Join(m.root, "forgotten-1/dump.rdb"))
-	require.Empty(t, open(t, m.root).Sets(), "it expires on a standalone node")
+	require.Contains(t, open(t, m.root).all(), "retained.2/", "it stays on a standalone node too")
 }
 
 func TestSetWaitsBrieflyForItsShard(t *testing.T) {
