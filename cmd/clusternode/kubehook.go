@@ -23,7 +23,8 @@ unpin a database of the installed configuration FILE, which may be missing.
 new fails if the installed configuration FILE exists. It precedes a restore.
 
 rollout replaces the outdated pods of the StatefulSet NAME, each while all
-others are ready. It uses the service account of its own pod.`,
+others are ready. It then records in the ConfigMap NAME that the cluster has
+formed. It uses the service account of its own pod.`,
 		ValidArgsFunction: cobra.NoFileCompletions,
 	}
 }

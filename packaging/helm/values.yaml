@@ -18,6 +18,7 @@ imagePullSecrets: []
 # Directives. A list repeats the directive. A change of a shareable directive reaches all pods at once.
 # Any other change restarts the pods one at a time. The value null removes a directive.
 config:
+  # The pods get join once the cluster has formed, unless it is a cache.
   cluster-autopilot: "yes"
   cluster-node-timeout: 5000
   appendonly: "yes"

@@ -118,6 +118,15 @@ func (a *API) evict(p *pod) error {
 	return nil
 }
 
+// setKey adds a key to a ConfigMap, and leaves the others to their owner.
+func (a *API) setKey(configMap, key, value string) error {
+	body, err := json.Marshal(map[string]any{"data": map[string]string{key: value}})
+	if err != nil {
+		return err
+	}
+	return a.do(http.MethodPatch, "api/v1", "configmaps/"+configMap, body, &struct{}{})
+}
+
 type statusError struct {
 	code    int
 	Message string
@@ -143,6 +152,9 @@ func (a *API) do(method, group, resource string, body []byte, reply any) error {
 	}
 	request.Header.Set("Authorization", "Bearer "+string(token))
 	request.Header.Set("Content-Type", "application/json")
+	if method == http.MethodPatch {
+		request.Header.Set("Content-Type", "application/merge-patch+json")
+	}
 	response, err := a.client.Do(request)
 	if err != nil {
 		return err

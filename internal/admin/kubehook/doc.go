@@ -4,5 +4,5 @@
 // The nodes need Parallel pod management, because none is ready before the others have started. Kubernetes' own rolling
 // update then ignores unready pods with lower ordinals, so it can stop the last copy of a shard.
 //
-// Start reading at rollout.go. api.go has the three requests that it sends to Kubernetes.
+// Start reading at rollout.go. api.go has the four requests that it sends to Kubernetes.
 package kubehook

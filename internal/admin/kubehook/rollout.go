@@ -8,11 +8,22 @@ import (
 	"time"
 )
 
+// FormedKey of the chart's ConfigMap has FormedConfig once the cluster has formed. The pods include it as a file, so
+// they do not found an empty cluster if all their volumes are lost.
+const (
+	FormedKey    = "formed.conf"
+	FormedConfig = "cluster-autopilot join\n"
+)
+
 // Rollout replaces the outdated pods of a StatefulSet, each while all others are ready. It returns when all are current
-// and ready. It keeps no state, so it can be interrupted and repeated. progress is told each new activity.
+// and ready, and it has added FormedKey to the ConfigMap of the same name. It keeps no state, so it can be interrupted
+// and repeated. progress is told each new activity.
 func Rollout(api *API, name string, progress func(text string)) error {
 	for told := ""; ; time.Sleep(time.Second) {
 		activity, err := step(api, name)
+		if activity == "" && err == nil {
+			err = recordFormed(api, name, progress)
+		}
 		switch {
 		case hasStatus(err, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound): // as after helm uninstall
 			return err
@@ -27,6 +38,17 @@ func Rollout(api *API, name string, progress func(text string)) error {
 			progress(activity)
 		}
 	}
+}
+
+// recordFormed accepts a refusal, because the chart of an earlier release may run this image, and has no such rule.
+func recordFormed(api *API, name string, progress func(text string)) error {
+	err := api.setKey(name, FormedKey, FormedConfig)
+	if hasStatus(err, http.StatusForbidden) {
+		progress("Cannot record that the cluster has formed, because " + err.Error() + ". Upgrade the chart, or set " +
+			"config.cluster-autopilot=join. Otherwise the pods found an empty cluster if all volumes are lost.")
+		return nil
+	}
+	return err
 }
 
 // step evicts at most one pod. It returns "" if the rollout is complete.

@@ -20,7 +20,9 @@ type fakeAPI struct {
 	pods     []string
 	behind   int   // generations that the controller has not seen
 	refusals []int // statuses of the next evictions
+	oldChart bool
 	evicted  []int
+	patches  []string // of the ConfigMap
 }
 
 func (f *fakeAPI) client() *API {
@@ -34,6 +36,16 @@ func (f *fakeAPI) RoundTrip(r *http.Request) (*http.Response, error) {
 	w := httptest.NewRecorder()
 	if r.URL.Path == "/apis/apps/v1/namespaces/apps/statefulsets/db" {
 		fmt.Fprintf(w, `{"metadata": {"generation": %d}, "spec": {"replicas": %d}, "status": {"observedGeneration": 1, "updateRevision": "new"}}`, 1+f.behind, len(f.pods))
+		return w.Result(), nil
+	}
+	if r.Method == http.MethodPatch && r.URL.Path == "/api/v1/namespaces/apps/configmaps/db" {
+		require.Equal(f.t, "application/merge-patch+json", r.Header.Get("Content-Type"))
+		if f.oldChart {
+			w.WriteHeader(http.StatusForbidden)
+		}
+		body, _ := io.ReadAll(r.Body)
+		f.patches = append(f.patches, string(body))
+		fmt.Fprint(w, "{}")
 		return w.Result(), nil
 	}
 	var i int
@@ -96,7 +108,15 @@ func TestRolloutRetriesOnlyTemporaryErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeAPI{t: t, pods: []string{"old", "old", "old"}, refusals: []int{403, 429, 409, 404, 503}}
 		require.ErrorContains(t, Rollout(f.client(), "db", func(string) {}), "403")
+		require.Empty(t, f.patches)
 		require.NoError(t, Rollout(f.client(), "db", func(string) {}))
 		require.Equal(t, []int{2, 1, 0}, f.evicted)
+		require.Equal(t, []string{`{"data":{"formed.conf":"cluster-autopilot join\n"}}`}, f.patches)
 	})
+}
+
+func TestRolloutWorksWithAnEarlierChart(t *testing.T) {
+	f, log := &fakeAPI{t: t, pods: []string{"new"}, oldChart: true}, ""
+	require.NoError(t, Rollout(f.client(), "db", func(text string) { log += text }))
+	require.Contains(t, log, "Cannot record")
 }

@@ -49,7 +49,8 @@ func (a Autopilot) Findings() []Finding {
 	case waitsFor == "":
 	case a.State == "forming" && strings.Contains(waitsFor, "as no node has cluster-autopilot yes"):
 		found.add(AutopilotWaiting, "", "the cluster has not formed. The autopilot is waiting for %s. "+
-			"If all nodes have lost their data, follow \"Recover from the loss of all nodes\" in docs/start/production.md.", waitsFor)
+			"If all nodes have lost their data, follow \"Recover from the loss of all nodes\" in "+
+			"docs/start/production.md, or with Helm in docs/start/kubernetes.md.", waitsFor)
 	case a.State == "forming":
 		found.add(AutopilotWaiting, "", "the cluster has not formed. The autopilot is waiting for %s.", waitsFor)
 	case a.State == "starting":

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -52,6 +53,30 @@ func TestChartHooks(t *testing.T) {
 	require.NotContains(t, m.args("Job-scale"), marker)
 	require.Equal(t, "OnDelete", at(m["StatefulSet"], "spec", "updateStrategy", "type"))
 	require.Len(t, at(m["Role-rollout"], "rules", 2, "resourceNames"), 6)
+}
+
+func TestChartFoundsOnceUnlessItIsACache(t *testing.T) {
+	const lru = "config.maxmemory-policy=allkeys-lru,"
+	for values, afterwards := range map[string]string{
+		"shards=3":                             "join",
+		"persistence.enabled=false":            "join",
+		"config.maxmemory=1gb":                 "join",
+		lru + "config.maxmemory=0":             "join",
+		lru + "config.maxmemory=1gb":           "yes",
+		lru + "resources.limits.memory=1Gi":    "yes",
+		"config.cluster-accept-data-loss=true": "yes",
+
+		lru + "config.maxmemory=1gb,proxy.enabled=true,tenants.a.maxmemory=1mb": "join",
+	} {
+		m, dir := render(t, "--set", values), t.TempDir()
+		data := at(m["ConfigMap"], "data").(map[string]any)
+		require.NotContains(t, data, kubehook.FormedKey, "Helm and Argo CD would own it")
+		data["clusternode.conf"] = strings.ReplaceAll(data["clusternode.conf"].(string), "/etc/clusternode/config", dir)
+		require.Equal(t, "yes", m.load(t, "").String("cluster-autopilot"), values)
+		require.NoError(t, os.WriteFile(filepath.Join(dir, kubehook.FormedKey), []byte(kubehook.FormedConfig), 0o600))
+		require.Equal(t, afterwards, m.load(t, "").String("cluster-autopilot"), values)
+		require.Equal(t, []any{"db-clusternode"}, at(m["Role-rollout"], "rules", 3, "resourceNames"))
+	}
 }
 
 func TestChartCheckJob(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/kubehook"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
@@ -25,6 +26,29 @@ func (n *node) loseDisk() {
 	require.NoError(n.t, os.RemoveAll(n.Dir))
 	require.NoError(n.t, os.Mkdir(n.Dir, 0o755))
 	require.NoError(n.t, n.Restart())
+}
+
+// The nodes have a configuration like that of the Helm chart, which gains a file once the cluster has formed.
+func TestEmptiedClusterWaitsForTheOperator(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	g := newGroup(t, oneShard+"--include "+filepath.Join(dir, "formed.con[f]")).add(3)
+	settle(t, 1, g.nodes...)
+	require.NoError(t, os.WriteFile(filepath.Join(dir, kubehook.FormedKey), []byte(kubehook.FormedConfig), 0o400))
+	for _, n := range g.nodes {
+		n.Crash()
+	}
+	for _, n := range g.nodes {
+		n.loseDisk()
+	}
+	for _, n := range g.nodes {
+		poll.Contains(t, "as no node has cluster-autopilot yes", func() string { return n.status("waits-for") })
+		require.Contains(t, n.probe("/readyz"), "503")
+	}
+	first := g.nodes[0]
+	first.tool("call", "--one-node", "CONFIG", "SET", "cluster-autopilot", "once")
+	settle(t, 1, g.nodes...)
+	poll.Contains(t, "join", func() string { return first.do("CONFIG GET cluster-autopilot").String() })
 }
 
 func TestEmptiedNodeTakesItsPlace(t *testing.T) {

@@ -14,6 +14,10 @@ data:
     cluster-replicas {{ int .Values.replicas }}
     cluster-balance {{ .Values.balance }}
     {{- include "clusternode.config" . | nindent 4 }}
+    {{- if include "clusternode.foundsOnce" . }}
+    {{- /* A pattern may match no file. */}}
+    include /etc/clusternode/config/formed.con[f]
+    {{- end }}
   {{- if (.Values.profile).enabled }}
   {{- /* The tools take the password from REDISCLI_AUTH. They print these addresses in advice, so each must lead to one node. */}}
   profile: |

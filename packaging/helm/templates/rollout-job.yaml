@@ -5,7 +5,7 @@
 {{- $pods = append $pods (printf "%s-%d" $name .) }}
 {{- end }}
 # Replaces each outdated pod while all others are ready. It also waits for new pods, which `helm --wait` does not do
-# under the strategy OnDelete.
+# under the strategy OnDelete. Then it records in the ConfigMap that the cluster has formed.
 {{- $args := list "kube-hook" "rollout" $name }}
 {{- /* Within a wave, Argo CD applies the Role and the StatefulSet before it creates a Job. */}}
 {{- $argo := dict "phases" "Sync" "wave" 0 }}
@@ -28,6 +28,7 @@ rules:
   - {apiGroups: [apps], resources: [statefulsets], verbs: [get], resourceNames: [{{ $name }}]}
   - {apiGroups: [""], resources: [pods], verbs: [get], resourceNames: {{ toJson $pods }}}
   - {apiGroups: [""], resources: [pods/eviction], verbs: [create], resourceNames: {{ toJson $pods }}}
+  - {apiGroups: [""], resources: [configmaps], verbs: [patch], resourceNames: [{{ $name }}]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
