@@ -57,7 +57,8 @@ func (m *Machine) reconfigure(in *instance, command ...string) {
 			}
 		}
 		// A disabled CONFIG or CLIENT must not prevent the change of role.
-		if strings.HasPrefix(v.Str, "EXECABORT") && g.generation == generation && m.now-in.reconfSentAt < m.timers.reconfTimeout {
+		current := g.generation == generation || len(command) == 0 // A handover may have ended already.
+		if strings.HasPrefix(v.Str, "EXECABORT") && current && m.now-in.reconfSentAt < m.timers.reconfTimeout {
 			sendSteps(steps[:change])
 			m.send(in, func(v resp.Value) {
 				m.warnOnError(in, steps[change][0])(v)

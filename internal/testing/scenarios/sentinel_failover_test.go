@@ -283,10 +283,11 @@ func TestSentinelRenamedCommands(t *testing.T) {
 	g.primary.awaitReplicaOf(g.replicas[0])
 }
 
-// TestSentinelRefusedPromotionKeepsClients lets a failover fail because the sentinel may not run SLAVEOF.
+// TestSentinelRefusedPromotionKeepsClients denies the sentinel both FAILOVER and SLAVEOF.
 func TestSentinelRefusedPromotionKeepsClients(t *testing.T) {
 	t.Parallel()
 	g := startGroup(t, testedSentinel, 1)
+	g.primary.do("ACL", "SETUSER", "default", "-failover")
 	g.replicas[0].do("ACL", "SETUSER", "default", "-slaveof")
 	s := g.monitorAlone()
 	client := g.replicas[0].conn()
