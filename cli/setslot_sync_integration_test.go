@@ -189,3 +189,23 @@ func TestResetOfEveryNodeInSyncMode(t *testing.T) {
 	p.do(1, "CLUSTER RESET HARD")
 	require.Contains(t, p.do(1, "CLUSTER INFO"), "cluster_known_nodes:1\r")
 }
+
+// Without a majority, the primary can neither release its replica nor remove it from the in-sync set.
+func TestResetOfAReplicaBeforeItsPrimaryWithoutAMajority(t *testing.T) {
+	for _, reset := range []string{"CLUSTER RESET HARD", "MULTI; CLUSTER RESET HARD; EXEC"} {
+		t.Run(reset, func(t *testing.T) {
+			p := newPatient(t)
+			p.form(3, 1, patientBus+" --cluster-durability sync --repl-diskless-sync-delay 0")
+			p.do(0, "SET {b} 1")
+			p.do(1, "FLUSHALL; "+reset)
+			p.do(2, "FLUSHALL; "+reset)
+			for _, i := range []int{3, 4, 5} {
+				p.do(i, reset)
+			}
+			p.do(0, "FLUSHALL; "+reset)
+			for i := range 6 {
+				require.Contains(t, p.do(i, "CLUSTER INFO"), "cluster_known_nodes:1\r", "node %d", i)
+			}
+		})
+	}
+}

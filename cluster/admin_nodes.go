@@ -112,29 +112,36 @@ func (m *Machine) Forget(now time.Duration, id string) error {
 	return nil
 }
 
-// Reset makes the node forget the others, its role and its slots; hard: also
-// its id and epochs. empty: it holds no keys.
-func (m *Machine) Reset(now time.Duration, hard, empty bool) error {
+// ResetRequest describes a CLUSTER RESET.
+type ResetRequest struct {
+	Hard   bool // the node also forgets its ID and epochs
+	Empty  bool // it holds no keys
+	AtOnce bool // the command is in a transaction, so it cannot wait for a reply from the primary
+}
+
+// Reset makes the node forget the others, its role and its slots.
+func (m *Machine) Reset(now time.Duration, r ResetRequest) error {
 	m.at(now)
-	if m.self.primary() && !empty {
+	if m.self.primary() && !r.Empty {
 		return errResetData
 	}
 	if m.doc.group().has(m.self.id) && !m.members[m.self.id].Forgotten {
 		return errResetVoter
 	}
-	if err := m.sync.leaveSet(empty); err != nil {
+	redundant, err := m.sync.leaveSet(r)
+	if err != nil {
 		return err
 	}
 	belonged := m.assigned > 0 || m.pilot.isDismissed()
-	m.reset(hard)
+	m.reset(r.Hard, redundant)
 	if belonged {
 		m.pilot.dismiss()
 	}
 	return nil
 }
 
-// reset is Reset without its checks.
-func (m *Machine) reset(hard bool) {
+// reset is Reset without its checks. A replica retains its keys unless they are redundant.
+func (m *Machine) reset(hard, redundant bool) {
 	m.setRollback(rollbackNone)
 	m.setRefusal(false)
 	m.voters.reset()
@@ -148,7 +155,9 @@ func (m *Machine) reset(hard bool) {
 	m.setLegacy(false)
 	m.storeMode(modeDecision{})
 	if !m.self.primary() {
-		m.noteShardRedundant() // the command asks for the deletion
+		if redundant {
+			m.noteShardRedundant()
+		}
 		m.out.Emptied = true
 		m.self.rec.Primary = ""
 		m.self.rec.Shard = randomID(m.rand)
@@ -232,5 +241,5 @@ func (m *Machine) StartOver(now time.Duration) {
 	m.election, m.dataset.foreign = election{}, false
 	m.sync.reset()
 	m.changeShardHistories("")
-	m.reset(true)
+	m.reset(true, true)
 }

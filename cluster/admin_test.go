@@ -79,7 +79,7 @@ func TestAdminErrors(t *testing.T) {
 		"replicate with slots":   {func(m *Machine) error { return m.Replicate(now, peer, true) }, "To set a master the node must be empty and without assigned slots."},
 		"forget unknown":         {func(m *Machine) error { return m.Forget(now, unknown) }, "Unknown node " + unknown},
 		"forget self":            {func(m *Machine) error { return m.Forget(now, m.ID()) }, "I tried hard but I can't forget myself..."},
-		"reset with keys":        {func(m *Machine) error { return m.Reset(now, true, false) }, "CLUSTER RESET can't be called with master nodes containing keys"},
+		"reset with keys":        {func(m *Machine) error { return m.Reset(now, ResetRequest{Hard: true}) }, "CLUSTER RESET can't be called with master nodes containing keys"},
 		"meet a name":            {func(m *Machine) error { return m.Meet(now, "localhost", 7000, 0) }, "Invalid node address specified: localhost:7000"},
 		"meet port 0":            {func(m *Machine) error { return m.Meet(now, "127.0.0.1", 0, 0) }, "Invalid node address specified: 127.0.0.1:0"},
 		"meet high port":         {func(m *Machine) error { return m.Meet(now, "127.0.0.1", 60000, 0) }, "Invalid node address specified: 127.0.0.1:60000"},
@@ -191,7 +191,7 @@ func TestResets(t *testing.T) {
 		require.NoError(t, m.Meet(now, "10.0.0.5", 7000, 0))
 		m.Ready()
 		id, boot, epoch := m.ID(), m.Boot(), m.self.epoch()
-		require.NoError(t, m.Reset(now, hard, true))
+		require.NoError(t, m.Reset(now, ResetRequest{Hard: hard, Empty: true}))
 		r := m.Ready()
 		require.True(t, r.Renamed)
 		require.NotEqual(t, boot, m.Boot())
@@ -210,7 +210,7 @@ func TestResetOfReplicaEmpties(t *testing.T) {
 	withPeer(m, "2", nil)
 	require.NoError(t, m.Replicate(0, id40("2"), true))
 	m.Ready()
-	require.NoError(t, m.Reset(0, false, false))
+	require.NoError(t, m.Reset(0, ResetRequest{}))
 	r := m.Ready()
 	require.True(t, r.Emptied)
 	require.True(t, m.self.primary())

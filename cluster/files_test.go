@@ -59,7 +59,7 @@ func TestFilesOfAFormerShard(t *testing.T) {
 	require.True(t, m.AcceptsFile(32, slotSet(3)), "an ID that was not saved in time")
 	require.False(t, m.AcceptsFile(19, slotSet(2)), "an ID that is forgotten")
 
-	require.NoError(t, m.Reset(0, false, true))
+	require.NoError(t, m.Reset(0, ResetRequest{Empty: true}))
 	require.True(t, m.AcceptsFile(21, slotSet(2)))
 	require.NoError(t, m.AddSlots(0, ranges(t, "2")))
 	require.True(t, restarted(t, m).AcceptsFile(21, slotSet(2)), "it has been restored")
@@ -85,7 +85,7 @@ func TestFilesAfterResetAndReturn(t *testing.T) {
 	m := twoShards()
 	require.NoError(t, m.Replicate(0, id40("2"), true))
 	m.SetData(replicated(20, 0))
-	require.NoError(t, m.Reset(0, false, true))
+	require.NoError(t, m.Reset(0, ResetRequest{Empty: true}))
 	m.SetData(Data{Offset: 200, History: 40, Next: 40, Previous: 20})
 	withPeer(m, "2", func(r *Record) { r.Claims.Add(2) })
 	m.Ready()

@@ -145,30 +145,36 @@ func (is *inSyncSet) mayLeave() bool {
 	return !s.members.hasID(is.self.id) && !s.former.hasID(is.self.id) && is.departure.known
 }
 
-// dispensable reports whether this replica need not be released before CLUSTER RESET. Without keys it has no write to
-// keep, and its primary may have been reset already.
-func (is *inSyncSet) dispensable(empty bool) bool {
+// dispensable reports whether this replica need not be released before CLUSTER RESET. A release needs a majority of the
+// voters, which may have been reset already. It is enough that the replica has no keys, or that its primary has them.
+func (is *inSyncSet) dispensable(r ResetRequest) bool {
 	p := is.nodes[is.self.rec.Primary]
-	needed := p != nil && is.connected(p) && is.cfg.MinInSyncReplicas > 0
-	return empty && !is.data.Unapplied && !is.data.Loading && !needed
+	alive := p != nil && is.connected(p)
+	if alive && is.cfg.MinInSyncReplicas > 0 {
+		return false
+	}
+	empty := r.Empty && !is.data.Unapplied && !is.data.Loading
+	return empty || alive && is.data.FromPrimary && is.data.Receiving && (is.departure.known || r.AtOnce)
 }
 
-// leaveSet is the part of CLUSTER RESET about the set.
-func (is *inSyncSet) leaveSet(empty bool) error {
+// leaveSet is the part of CLUSTER RESET about the set. Unless a replica's keys are known to be redundant, it retains them.
+func (is *inSyncSet) leaveSet(r ResetRequest) (redundant bool, err error) {
+	released := is.mayLeave()
 	switch on := is.self.owner() && is.self.rec.sync.on(); {
-	case on && is.host.recovering():
-		return errResetRecovering
-	case !is.dispensable(empty) && !is.mayLeave():
-		return ErrInSync
+	case on && is.host.recovering() && !r.Hard: // with a new ID, it is a failed primary to its replicas
+		return false, errResetRecovering
+	case !released && !is.dispensable(r):
+		return false, ErrInSync
 	case on:
 		is.logf(LogWarning, "CLUSTER RESET of a master with slots ends synchronous replication for them")
 	}
+	redundant = released || is.departure.known
 	if is.self.rec.sync.counter != 0 { // later terms of its old shard must not replace it
 		is.self.rec.Shard = randomID(is.rand)
 	}
 	is.self.rec.sync.forgetSet()
 	is.reset()
-	return nil
+	return redundant, nil
 }
 
 // noteDeparture takes an answer to a heartbeat.

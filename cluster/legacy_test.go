@@ -49,6 +49,6 @@ func TestLegacyIsInherited(t *testing.T) {
 	require.False(t, m.self.rec.Capabilities.Has(capNewCluster), "the node passes the mark on")
 	require.NotContains(t, string(m.conf()), varNewCluster)
 
-	require.NoError(t, m.Reset(time.Second, false, true))
+	require.NoError(t, m.Reset(time.Second, ResetRequest{Empty: true}))
 	require.False(t, m.Ready().View.Legacy())
 }

@@ -118,7 +118,7 @@ func TestMeetOfForgottenNodeWithAnotherClusterID(t *testing.T) {
 		}
 		t.Run(name+", after it has joined another cluster", func(t *testing.T) {
 			s := forgotten(t)
-			s.call(s.nodes[3], func(m *Machine) { s.must(m.Reset(s.now, false, true)) })
+			s.call(s.nodes[3], func(m *Machine) { s.must(m.Reset(s.now, ResetRequest{Empty: true})) })
 			s.found(3, 4)
 			s.meet(pair[0], pair[1])
 			s.run(10 * time.Second)

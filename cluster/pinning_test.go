@@ -35,7 +35,7 @@ func TestPinningChangesOnlyUntilItOpens(t *testing.T) {
 		require.ErrorContains(t, config(other).CheckPinning(open), "restart the node with cluster-pinned-from 2")
 	}
 
-	require.NoError(t, m.Reset(1, false, true))
+	require.NoError(t, m.Reset(1, ResetRequest{Empty: true}))
 	require.NoError(t, config(1).CheckPinning(saved(m)))
 
 	migrating := &Saved{Nodes: []SavedNode{{Importing: map[slots.Slot]string{slots.OfDatabase(3): ""}}}}

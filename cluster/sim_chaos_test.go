@@ -145,7 +145,7 @@ func (s *sim) changeMembers(n, o *simNode) {
 	case 1:
 		hard := s.rand.IntN(2) == 0
 		s.logf("node %d resets, hard %v", n.i, hard)
-		s.call(n, func(m *Machine) { _ = m.Reset(s.now, hard, true) })
+		s.call(n, func(m *Machine) { _ = m.Reset(s.now, ResetRequest{Hard: hard, Empty: true}) })
 	default:
 		s.logf("node %d meets %d", n.i, o.i)
 		s.meet(n.i, o.i)
@@ -211,7 +211,7 @@ func (s *sim) gather() *simNode {
 		}
 		if n.m.big() && ref.m.cluster != n.m.cluster {
 			s.logf("node %d leaves its other cluster", n.i)
-			s.call(n, func(m *Machine) { s.must(m.Reset(s.now, true, true)) })
+			s.call(n, func(m *Machine) { s.must(m.Reset(s.now, ResetRequest{Hard: true, Empty: true})) })
 		}
 		s.logf("node %d meets %d", n.i, ref.i)
 		s.meet(n.i, ref.i)
@@ -233,7 +233,7 @@ func (s *sim) forgetGhosts(ref *simNode) {
 	for _, n := range s.nodes {
 		if ghosts[n.m.self.rec.Primary] {
 			s.logf("node %d leaves its dead primary", n.i)
-			s.call(n, func(m *Machine) { s.must(m.Reset(s.now, false, true)) })
+			s.call(n, func(m *Machine) { s.must(m.Reset(s.now, ResetRequest{Empty: true})) })
 			for _, o := range s.nodes {
 				if o != n {
 					s.meet(n.i, o.i)
@@ -267,7 +267,7 @@ func (s *sim) endCircles() {
 			continue
 		}
 		s.logf("node %d is a replica of no primary", n.i)
-		s.call(n, func(m *Machine) { s.must(m.Reset(s.now, false, true)) })
+		s.call(n, func(m *Machine) { s.must(m.Reset(s.now, ResetRequest{Empty: true})) })
 		for _, o := range s.nodes {
 			if o != n {
 				s.meet(n.i, o.i)

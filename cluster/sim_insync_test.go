@@ -309,7 +309,7 @@ var syncSchedules = []struct {
 		s.run(4 * time.Second)
 		s.expectNoWrites(p)
 		require.Contains(s.t, p.view.Durability().WaitsFor, "a decision about replica "+r.id())
-		require.Equal(s.t, errResetRecovering, p.m.Reset(s.now, false, true))
+		require.Equal(s.t, errResetRecovering, p.m.Reset(s.now, ResetRequest{Empty: true}))
 		r.server.synced, r.server.broken = true, false
 	}},
 	{"a primary fails while a member loads a snapshot", 1, func(s *sim, p, r *simNode) {
@@ -333,7 +333,7 @@ var syncSchedules = []struct {
 		s.until(2*time.Second, "shrink", func() bool { return !r.m.sync.shardSync().members.hasID(r.id()) && !r.m.sync.shardSync().pending })
 		s.crashWith(p, 1)
 		s.until(3*time.Second, "failure", func() bool { return r.m.nodes[r.m.self.rec.Primary].fail })
-		require.Equal(s.t, ErrInSync, r.m.Reset(s.now, false, false))
+		require.Equal(s.t, ErrInSync, r.m.Reset(s.now, ResetRequest{}))
 	}},
 	{"an older release recalls a failed primary", 1, func(s *sim, p, r *simNode) {
 		r.lagging = true

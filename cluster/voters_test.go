@@ -21,7 +21,7 @@ func TestVotersRefusals(t *testing.T) {
 	require.Equal(t, errVotersSpare, primary.RemoveVoter(s.now, replica.ID()))
 	require.Equal(t, unknownNode(goldenA), primary.RemoveVoter(s.now, goldenA))
 	require.Equal(t, errForgetVoter, primary.Forget(s.now, witness.ID()))
-	require.Equal(t, errResetVoter, witness.Reset(s.now, true, true))
+	require.Equal(t, errResetVoter, witness.Reset(s.now, ResetRequest{Hard: true, Empty: true}))
 
 	s.nodes[1].m.members[replica.ID()] = Membership{Version: 2, Forgotten: true}
 	require.Equal(t, errVotersLeft, replica.ForceVoters(s.now))

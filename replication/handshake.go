@@ -311,6 +311,12 @@ func AppendAck(b []byte, offset, fack int64) []byte {
 	return netx.AppendCommand(b, words...)
 }
 
+// AppendResignation appends the last acknowledgement of an in-sync replica that has been reset. A primary that does
+// not know RESIGN ignores it.
+func AppendResignation(b []byte) []byte {
+	return netx.AppendCommand(b, "REPLCONF", "ACK", "0", "RESIGN", "1")
+}
+
 // AppendReceipt appends the acknowledgement of an in-sync replica that has received more than it
 // has applied. A primary that does not know RACK ignores it, and waits for the applied offset.
 func AppendReceipt(b []byte, applied, received int64) []byte {

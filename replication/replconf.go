@@ -35,6 +35,7 @@ type Replconf struct {
 
 	Ack, FAck int64 // the greatest offsets acknowledged: applied, and safe on disk
 	RAck      int64 // the greatest offset of a receipt; see AppendReceipt
+	Resigned  bool  // see AppendResignation
 
 	valkeyMajor int  // from version; 0 if it was not sent
 	redisRDB    bool // capa redis-rdb
@@ -161,7 +162,7 @@ func (r *Replconf) Parse(args [][]byte, replica bool) (do ReplconfAction, errTex
 	return ReplconfReply, ""
 }
 
-// ack takes an offset, and the optional FACK or RACK behind it.
+// ack takes an offset, and the optional FACK, RACK or RESIGN behind it.
 func (r *Replconf) ack(args [][]byte, replica bool) ReplconfAction {
 	offset, ok := resp.ParseInt(args[0])
 	if !replica || !ok {
@@ -180,6 +181,7 @@ func (r *Replconf) ack(args [][]byte, replica bool) ReplconfAction {
 		}
 		r.RAck = max(r.RAck, offset)
 	}
+	r.Resigned = r.Resigned || len(args) > 2 && strings.EqualFold(string(args[1]), "resign")
 	return ReplconfAcked
 }
 

@@ -52,6 +52,9 @@ func (b *bus) published(v *cluster.View) {
 	if was == nil {
 		was = v
 	}
+	if v.Resigns(was) {
+		b.s.repl.link.Resign()
+	}
 	drain := &b.s.life.leaving.drain
 	removed := drain.departure.observe(v)
 	b.s.deny(denyRemoved, removed)

@@ -100,7 +100,7 @@ func (w *worker) noteCommand(spec *core.Spec, wrote bool) {
 		}
 	case wrote:
 		n.exactFor, n.wroteAll = nil, n.wroteAll || !wraps
-	case !w.s.specs.concernsData(spec):
+	case !w.s.specs.concernsData(spec), spec == w.s.specs.exec:
 	case keyed:
 		n.offset = max(n.offset, lastWriteTo(t, w.cx.Keys))
 	case wraps:

@@ -21,6 +21,8 @@ func (k *knownSpecs) needsCommit(t *commit.Tracker, x *core.Ctx, multi []queued,
 	switch {
 	case !k.concernsData(spec):
 		return false
+	case spec == k.exec && len(locked) == 0 && !slices.ContainsFunc(multi, k.queuedConcernsData):
+		return false
 	case writesData(spec) || !t.Synchronous():
 		return true
 	case spec == k.exec:
@@ -32,6 +34,8 @@ func (k *knownSpecs) needsCommit(t *commit.Tracker, x *core.Ctx, multi []queued,
 	}
 	return !allReadable(t)
 }
+
+func (k *knownSpecs) queuedConcernsData(q queued) bool { return k.concernsData(q.spec) }
 
 func (k *knownSpecs) transactionNeedsCommit(t *commit.Tracker, env *core.Env, multi []queued,
 	locked []slots.Slot) bool {

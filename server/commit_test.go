@@ -214,7 +214,7 @@ func TestMemberLeavesOnlyAfterItsRemoval(t *testing.T) {
 	require.Contains(t, r.do("CLUSTER", "RESET"), "has not released this replica")
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "0"))
 	poll.Equal(t, "+OK", func() string { return r.do("CLUSTER", "RESET") }, "the reset")
-	require.Empty(t, p.s.bus.node.View().Durability().Replicas)
+	awaitInSync(t, p, "0")
 }
 
 func TestReplicaOfAnotherNodeIsRefused(t *testing.T) {

@@ -26,6 +26,9 @@ func (s *Server) handleReplconf(x *core.Ctx) {
 		c.replica.NoteCompression(x.Args)
 		s.repl.primary.Acknowledged(c.replica, c.extra().replconf.Ack, c.extra().replconf.FAck)
 		s.repl.primary.Received(c.replica, c.extra().replconf.RAck)
+		if c.extra().replconf.Resigned && s.cfg.Int("cluster-min-in-sync-replicas") == 0 {
+			s.repl.primary.Resigned(c.replica)
+		}
 		if mismatch := s.repl.link.Verifier().Acknowledged(x.Args); mismatch {
 			s.repl.archive.RenewBase()
 		}

@@ -43,9 +43,6 @@ func (r Rule) Equal(o Rule) bool {
 		slices.Equal(r.Replicas, o.Replicas)
 }
 
-// open reports whether every write is committed at once.
-func (r Rule) open() bool { return !r.Synchronous || !r.Unconfirmed && len(r.Replicas) == 0 }
-
 // Progress describes a replica that is connected or required.
 type Progress struct {
 	Name string
@@ -92,6 +89,7 @@ type replica struct {
 	acked    int64 // on that link, including receipts
 	applied  int64 // on that link
 	required bool
+	resigned bool  // see Link.Resign
 	joinedAt int64 // the stream's offset when it became required, or connected after that
 
 	awaited int64         // Progress waits for this offset
@@ -177,9 +175,15 @@ func (t *Tracker) Committed() int64 {
 	return t.final
 }
 
+// open reports whether every write is committed at once. The caller holds mu.
+func (t *Tracker) open() bool {
+	awaited := func(name string) bool { return t.replicas[name] == nil || !t.replicas[name].resigned }
+	return !t.rule.Synchronous || !t.rule.Unconfirmed && !slices.ContainsFunc(t.rule.Replicas, awaited)
+}
+
 // appliedOffset is Offset without receipts. The caller holds mu.
 func (t *Tracker) appliedOffset() int64 {
-	if t.rule.open() {
+	if t.open() {
 		return All
 	}
 	return t.applied
@@ -200,7 +204,7 @@ func (t *Tracker) Rule() Rule {
 func (t *Tracker) Apply(r Rule, paused bool) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	was := t.rule
+	was, wasOpen := t.rule, t.open()
 	if r.Equal(was) {
 		return false
 	}
@@ -216,7 +220,7 @@ func (t *Tracker) Apply(r Rule, paused bool) bool {
 		clear(t.replicas)
 	}
 	t.rule = r
-	if !r.open() {
+	if !t.open() {
 		t.offset.Store(t.committed) // before the stream's offset is read: no later write passes as committed
 	}
 	if r.Synchronous && !was.Synchronous {
@@ -228,7 +232,7 @@ func (t *Tracker) Apply(r Rule, paused bool) bool {
 		t.trackLatest(r.Refuses)
 	}
 	end := t.end()
-	if was.Primary && was.open() {
+	if was.Primary && wasOpen {
 		t.committed, t.applied = end, end
 	}
 	t.require(end)
@@ -261,10 +265,12 @@ func (t *Tracker) replica(name string) *replica {
 func (t *Tracker) advance() bool {
 	t.settleAccounts()
 	offset, applied := int64(All), int64(All)
-	if !t.rule.open() {
+	if !t.open() {
 		for _, name := range t.rule.Replicas {
-			offset = min(offset, t.replicas[name].acked)
-			applied = min(applied, t.replicas[name].applied)
+			if p := t.replicas[name]; !p.resigned {
+				offset = min(offset, p.acked)
+				applied = min(applied, p.applied)
+			}
 		}
 		if !t.rule.Unconfirmed {
 			t.committed = max(t.committed, offset)
@@ -314,6 +320,22 @@ func (l *Link) Receipt(applied, offset int64) bool {
 	p.acked = max(p.acked, offset)
 	p.applied = max(p.applied, min(applied, offset))
 	return p.required && l.t.advance()
+}
+
+// Resign records that the replica's incarnation has ended. It can never be elected, so writes stop waiting for it
+// before the voters have confirmed its removal. Resign reports whether the commit offset has advanced.
+func (l *Link) Resign() bool {
+	if l == nil {
+		return false
+	}
+	l.t.mu.Lock()
+	defer l.t.mu.Unlock()
+	p := l.t.replicas[l.name]
+	if p == nil || p.link != l {
+		return false
+	}
+	p.resigned = true
+	return l.t.advance()
 }
 
 // Close records that the connection has ended.

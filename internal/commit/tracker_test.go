@@ -34,6 +34,26 @@ func TestOffsetIsTheLowestAcknowledgement(t *testing.T) {
 	require.EqualValues(t, All, tr.Offset())
 }
 
+func TestWritesDoNotWaitForAResignedReplica(t *testing.T) {
+	end := int64(100)
+	tr := NewTracker(func() int64 { return end })
+	tr.Apply(waitingFor("a", "b"), false)
+	replaced, a, b := tr.Connect("a"), tr.Connect("a"), tr.Connect("b")
+	b.Acknowledge(90)
+	require.False(t, replaced.Resign())
+	require.True(t, a.Resign())
+	a.Close()
+	require.EqualValues(t, 90, tr.Offset())
+	require.True(t, b.Resign())
+	require.EqualValues(t, All, tr.Offset())
+
+	end = 200
+	tr.Apply(waitingFor("a", "b", "c"), false)
+	end = 300
+	require.EqualValues(t, 200, tr.Offset(), "later writes wait for a new member")
+	require.True(t, tr.Connect("c").Acknowledge(300))
+}
+
 func TestReplicaCatchesUpWithEarlierWrites(t *testing.T) {
 	end := int64(100)
 	tr := NewTracker(func() int64 { return end })

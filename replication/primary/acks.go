@@ -238,6 +238,13 @@ func (p *Primary) Received(r *Replica, offset int64) {
 	}
 }
 
+// Resigned notes that a replica has been reset, and can no longer be elected.
+func (p *Primary) Resigned(r *Replica) {
+	if r.commits.Resign() {
+		p.host.BarrierAdvanced()
+	}
+}
+
 // AskAcks appends REPLCONF GETACK to the stream, unless one was appended at or after offset from. It reports whether it
 // did; the caller then wakes the stream's readers. The caller keeps the gate out.
 func (p *Primary) AskAcks(from int64) bool {

@@ -16,6 +16,7 @@ import (
 	"clusternode/internal/verify"
 	"clusternode/internal/vfs"
 	"clusternode/keyspace"
+	"clusternode/replication"
 	"clusternode/replication/failover"
 	"clusternode/replication/replstate"
 )
@@ -284,6 +285,13 @@ func (l *Link) Leave() {
 	f.halt()
 	if l.Up() {
 		l.logLost()
+	}
+}
+
+// Resign tells the primary, if it is connected, that this in-sync replica has been reset. Call it before Leave.
+func (l *Link) Resign() {
+	if in := l.input.Load(); in != nil {
+		_, _ = in.wire.Write(replication.AppendResignation(nil)) // otherwise the primary waits for the voters
 	}
 }
 

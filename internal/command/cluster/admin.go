@@ -171,8 +171,8 @@ func clusterReset(c *core.Ctx) {
 		c.W.Error(resp.ErrSyntax)
 		return
 	}
-	empty := clusterEmpty(c)
-	leaveShard(c, func(m *cluster.Machine, now time.Duration) error { return m.Reset(now, hard, empty) })
+	request := cluster.ResetRequest{Hard: hard, Empty: clusterEmpty(c), AtOnce: c.Locker == keyspace.NoLock}
+	leaveShard(c, func(m *cluster.Machine, now time.Duration) error { return m.Reset(now, request) })
 }
 
 // leaveShard is changeCluster for a change that an in-sync replica may make only after its primary has released it.
