@@ -299,26 +299,3 @@ func (h handshake) continues(o *HandshakeOptions, line string) (Answer, error) {
 	h.log(notice("MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization."))
 	return a, nil
 }
-
-// AppendAck appends the acknowledgement of an offset that a replica sends to its
-// primary; fack is the offset that is safe on its disk, negative if it keeps no
-// append-only file.
-func AppendAck(b []byte, offset, fack int64) []byte {
-	words := []string{"REPLCONF", "ACK", strconv.FormatInt(offset, 10)}
-	if fack >= 0 {
-		words = append(words, "FACK", strconv.FormatInt(fack, 10))
-	}
-	return netx.AppendCommand(b, words...)
-}
-
-// AppendResignation appends the last acknowledgement of an in-sync replica that has been reset. A primary that does
-// not know RESIGN ignores it.
-func AppendResignation(b []byte) []byte {
-	return netx.AppendCommand(b, "REPLCONF", "ACK", "0", "RESIGN", "1")
-}
-
-// AppendReceipt appends the acknowledgement of an in-sync replica that has received more than it
-// has applied. A primary that does not know RACK ignores it, and waits for the applied offset.
-func AppendReceipt(b []byte, applied, received int64) []byte {
-	return netx.AppendCommand(b, "REPLCONF", "ACK", strconv.FormatInt(applied, 10), "RACK", strconv.FormatInt(received, 10))
-}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -82,6 +83,14 @@ func (b *barrier) await(to connOwner, m message) {
 	b.mu.Lock()
 	b.waiting = append(b.waiting, barrierWaiter{to, m})
 	b.awaited.Store(true)
+	b.mu.Unlock()
+}
+
+// cancel withdraws the requests of a loop.
+func (b *barrier) cancel(of connOwner) {
+	b.mu.Lock()
+	b.waiting = slices.DeleteFunc(b.waiting, func(w barrierWaiter) bool { return w.to == of })
+	b.awaited.Store(len(b.waiting) > 0)
 	b.mu.Unlock()
 }
 

@@ -5,7 +5,7 @@ import "slices"
 // heldSockets are the connections of a loop whose replies wait at the barrier.
 type heldSockets struct {
 	list     []*sock
-	awaiting bool // the loop is among the barrier's waiters
+	awaiting bool // the loop may be among the barrier's waiters
 
 	forwarded int64 // the stream's offset when the loop last forwarded it
 }
@@ -47,11 +47,29 @@ func (l *loop) passBarrier() {
 	clear(l.held.list[len(still):])
 	l.held.list = still
 	l.sendWet()
-	if len(still) > 0 && !l.held.awaiting {
-		l.held.awaiting = true
-		l.s.barrier.await(l, message{kind: messageCall, call: func() { l.held.awaiting = false }})
-		if now := l.s.cleared(); slices.ContainsFunc(still, func(k *sock) bool { return now.covers(k.held.parts[0].until) }) {
-			l.s.barrier.advanced() // that happened before the loop was listed
-		}
+}
+
+// watchBarrier ends a round. If replies are held, the loop is woken when the barrier advances.
+func (l *loop) watchBarrier() {
+	if len(l.held.list) == 0 {
+		return
+	}
+	if l.s.repl.Commits.Synchronous() {
+		l.borrowAcks()
+	}
+	l.held.awaiting = true
+	l.s.barrier.await(l, message{kind: messageCall, call: func() {}})
+	now, losses := l.s.cleared(), l.s.repl.Commits.Losses()
+	decided := func(k *sock) bool { return now.covers(k.held.parts[0].until) || k.held.lost(losses) || k.missedFsync() }
+	if slices.ContainsFunc(l.held.list, decided) { // since the loop last passed the barrier
+		l.ringBell()
+	}
+}
+
+// ignoreBarrier begins a round, which ends at the barrier anyway. So the loop does not wake itself.
+func (l *loop) ignoreBarrier() {
+	if l.held.awaiting {
+		l.held.awaiting = false
+		l.s.barrier.cancel(l)
 	}
 }

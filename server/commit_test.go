@@ -4,7 +4,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/poll"
@@ -151,6 +153,26 @@ func TestHeldRepliesAreBounded(t *testing.T) {
 	require.Equal(t, "+OK", c.read())
 	for range reads {
 		require.Greater(t, len(c.read()), len(value))
+	}
+}
+
+// The primary reads no acknowledgement under the global lock, and the replica applies nothing.
+func TestSlowCommandsRemoveNoMember(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	p, r := startSyncPair(t)
+	set := func() []string { return p.s.bus.node.View().CommitRule().Replicas }
+	members := set()
+	for _, slow := range []*restartable{r, p} {
+		resume := stall(t, r)
+		writer := sendHeld(t, p, []string{"SET", "{a}", "1"})
+		slow.s.ks.Gate(func() {
+			for end := time.Now().Add(time.Second); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+				assert.Equal(t, members, set())
+			}
+		})
+		resume()
+		require.Equal(t, "+OK", writer.read())
 	}
 }
 

@@ -26,8 +26,9 @@ import (
 // client. Messages are delivered by a goroutine that the first of them starts.
 type stream struct {
 	conn
-	nc  net.Conn
-	box mailbox.Box[message]
+	nc    net.Conn
+	input io.Reader // nc, unless event loops share it
+	box   mailbox.Box[message]
 
 	bell chan struct{} // there is something to write, or the end; capacity 1
 	done chan struct{} // closed when the writer has ended
@@ -142,7 +143,7 @@ func (s *Server) openStream(nc net.Conn, from *listener) *stream {
 
 // newStream makes the transport of a connection with goroutines.
 func (s *Server) newStream(nc net.Conn) *stream {
-	k := &stream{nc: nc, bell: make(chan struct{}, 1), done: make(chan struct{})}
+	k := &stream{nc: nc, input: nc, bell: make(chan struct{}, 1), done: make(chan struct{})}
 	k.room = sync.NewCond(&k.mu)
 	k.box.Ring = func() { s.tasks.Go(k.readMessages) }
 	k.tls, _ = nc.(*netx.TLSConn)
@@ -184,7 +185,7 @@ func (k *stream) read() {
 		most, long := k.mayRead(len(buf))
 		if most == 0 {
 			// The client may not read its last replies before it has written everything.
-			_, _ = io.Copy(io.Discard, k.nc)
+			_, _ = io.Copy(io.Discard, k.input)
 			return
 		}
 		if long {
@@ -192,9 +193,9 @@ func (k *stream) read() {
 			continue
 		}
 		k.expectInput()
-		n, err := k.nc.Read(buf[:most])
+		n, err := k.input.Read(buf[:most])
 		if n > 0 {
-			k.drive(func(w *worker) { w.feed(&k.conn, buf[:n]) })
+			k.feed(buf[:n])
 		}
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			k.drive(func(w *worker) { w.review(&k.conn) })
@@ -203,6 +204,18 @@ func (k *stream) read() {
 			return
 		}
 	}
+}
+
+// feed runs the commands in data. That waits for the global lock, and so do a replica's next acknowledgements.
+func (k *stream) feed(data []byte) {
+	k.mu.Lock()
+	r := k.replica
+	k.mu.Unlock()
+	if r != nil {
+		r.SetUnread(true)
+		defer r.SetUnread(false)
+	}
+	k.drive(func(w *worker) { w.feed(&k.conn, data) })
 }
 
 // mayRead waits until the connection has room for input, and returns how many bytes it may read

@@ -37,9 +37,16 @@ func (l *loop) detach(k *sock) {
 		old.tls.Attach(nc)
 		nc = old.tls
 	}
-	k.moved = l.s.newStream(nc)
-	l.s.continueConn(k.moved, old)
-	l.s.tasks.Go(k.moved.serve)
+	nc, acks := l.s.shareAcks(nc, old.replica)
+	moved := l.s.newStream(nc)
+	serve := moved.serve
+	if acks != nil {
+		source := ackSource{acks, old.replica}
+		moved.input, serve = sharedReader{moved, acks}, func() { moved.serveSharing(source) }
+	}
+	k.moved = moved
+	l.s.continueConn(moved, old)
+	l.s.tasks.Go(serve)
 }
 
 // continueConn lets a connection go on as k. What neither a replica needs nor a client that

@@ -108,7 +108,7 @@
 // Replication and cluster:
 //
 //	propagate.go     appending writes to the replication stream
-//	barrier.go       holding replies for the AOF and replicas; also held.go and commit*.go
+//	barrier.go       holding replies for the AOF and replicas; also held.go, commit*.go and loop_acks_linux.go
 //	repl_*.go        PSYNC, REPLCONF and WAIT; one goroutine reads from a replica, another feeds it
 //	role_change.go   role changes
 //	apply*.go        the applier

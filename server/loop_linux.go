@@ -45,6 +45,7 @@ type loop struct {
 	wet   []*sock // connections with output to send at the end of the round
 	late  int64   // the deadline for that output, in ns since the start; see sendsLater
 	held  heldSockets
+	acks  borrowedAcks
 	turns tenant.Turns[*conn]
 
 	tasks    *reactor.Poller
@@ -82,6 +83,7 @@ type loop struct {
 const (
 	indexBell     = 1<<31 - 1
 	indexTasks    = 1<<31 - 2
+	indexAcks     = 1<<31 - 3
 	indexListener = 1<<30 - 1
 )
 
@@ -145,6 +147,7 @@ func (l *loop) round(n int) {
 	l.w.fence()
 	l.since.Store(began)
 	l.idle.Store(false)
+	l.ignoreBarrier()
 	l.tasks.Awake(l.events[:n])
 	for l.phases.hasInput() { // left by handOff
 		l.serveGrouped()
@@ -181,6 +184,7 @@ func (l *loop) round(n int) {
 	if l.w.last >= l.nextTick {
 		l.cron(n > 0)
 	}
+	l.watchBarrier()
 	l.w.meter.stats.Cycles++
 	l.w.meter.stats.CycleNanos += l.w.tick() - began
 	l.w.publish()
@@ -258,6 +262,9 @@ func (l *loop) serve(ev *unix.EpollEvent) {
 		l.readMessages()
 		return
 	case ev.Fd == indexTasks:
+		return
+	case ev.Fd == indexAcks:
+		l.readAcks(ev.Pad)
 		return
 	case ev.Fd >= indexListener:
 		l.accept(l.listeners[ev.Fd-indexListener])
@@ -412,6 +419,7 @@ func (l *loop) shutdown() {
 		}
 	}
 	l.passBarrier()
+	l.returnAcks()
 	for _, k := range l.conns {
 		switch {
 		case k == nil:
@@ -478,6 +486,7 @@ func (l *loop) cron(busy bool) {
 	defer l.w.publishAll()
 	l.linger = lingerTime()
 	l.listenAgain()
+	l.returnAcks()
 	if len(l.conns) == 0 {
 		return
 	}

@@ -18,6 +18,9 @@ const haveLoops = false
 // readChunk is the size of one read, in bytes.
 const readChunk = 64 << 10
 
+// ackSources is for event loops.
+type ackSources struct{}
+
 // loop stands in for the type that Linux has. There is never one.
 type loop struct {
 	exited     chan struct{}

@@ -56,7 +56,7 @@ func (a *arrival) Read(b []byte) (int, error) {
 		a.have = a.have[n:]
 	} else {
 		a.k.expectInput()
-		n, err = a.k.nc.Read(b)
+		n, err = a.k.input.Read(b)
 		a.n += n
 	}
 	if a.copy != nil {

@@ -19,6 +19,7 @@ type replicationState struct {
 	Timeout replstate.Timeout
 
 	primary      *primary.Primary
+	ackSources   ackSources
 	link         replica.Link
 	failover     *failover.Failover
 	archive      *archive.Service

@@ -106,9 +106,9 @@ type silence struct {
 }
 
 // observe counts at most KeepAlive for a late call, because the acknowledgements may be waiting for this node.
-func (s *silence) observe(now time.Duration, online bool) time.Duration {
+func (s *silence) observe(now time.Duration, audible bool) time.Duration {
 	s.lasts += min(now-s.observed, KeepAlive)
-	if s.heard || !online {
+	if s.heard || !audible {
 		s.lasts = 0
 	}
 	s.heard, s.observed = false, now
@@ -283,8 +283,16 @@ func (t *Tracker) advance() bool {
 
 // Link is one connection of a replica. A nil Link is that of a replica that cannot count.
 type Link struct {
-	t    *Tracker
-	name string
+	t      *Tracker
+	name   string
+	unread atomic.Bool
+}
+
+// SetUnread says that the primary does not read the connection, as under the global lock. That is no silence.
+func (l *Link) SetUnread(on bool) {
+	if l != nil {
+		l.unread.Store(on)
+	}
 }
 
 // Connect registers a replica's connection in place of its previous one. It returns nil on a replica, or for an empty name.
@@ -295,7 +303,7 @@ func (t *Tracker) Connect(name string) *Link {
 		return nil
 	}
 	p := t.replica(name)
-	p.link, p.acked, p.joinedAt = &Link{t, name}, Unknown, t.end()
+	p.link, p.acked, p.joinedAt = &Link{t: t, name: name}, Unknown, t.end()
 	p.applied = Unknown
 	p.trend = lagTrend{acked: Unknown}
 	t.settleAccounts()
@@ -374,7 +382,7 @@ func (t *Tracker) Progress(now time.Duration) []Progress {
 		}
 		out = append(out, Progress{
 			Name: name, Online: online, CaughtUp: online && p.required && p.acked >= max(p.joinedAt, 1),
-			Stalled: now - p.since, Silent: p.silence.observe(now, online),
+			Stalled: now - p.since, Silent: p.silence.observe(now, online && !p.link.unread.Load()),
 			CatchingUp: lag > nearLag && !p.trend.losing, Backlog: p.trend.backlog,
 		})
 	}

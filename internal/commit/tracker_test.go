@@ -54,6 +54,18 @@ func TestWritesDoNotWaitForAResignedReplica(t *testing.T) {
 	require.True(t, tr.Connect("c").Acknowledge(300))
 }
 
+func TestUnreadReplicaIsNotSilent(t *testing.T) {
+	tr := NewTracker(func() int64 { return 100 })
+	tr.Apply(waitingFor("a"), false)
+	a := tr.Connect("a")
+	a.Acknowledge(100)
+	tr.Progress(KeepAlive)
+	a.SetUnread(true)
+	require.Zero(t, tr.Progress(2 * KeepAlive)[0].Silent)
+	a.SetUnread(false)
+	require.Equal(t, KeepAlive, tr.Progress(3 * KeepAlive)[0].Silent)
+}
+
 func TestReplicaCatchesUpWithEarlierWrites(t *testing.T) {
 	end := int64(100)
 	tr := NewTracker(func() int64 { return end })

@@ -12,6 +12,7 @@
 // tls_pem.go and tls_authorities.go read certificates as OpenSSL does, also for the tools.
 // Handshakes bounds the handshakes of accepted connections (tls_accept.go). Both it and
 // Dialer produce a TLSConn, which goroutines and event loops can drive (tls_conn.go).
-// Unpoll makes the busy connection of a replica cheaper (unpolled_linux.go).
+// Unpoll makes the busy connection of a replica cheaper (unpolled_linux.go). With ShareInput, event loops can
+// read it too (shared_input_linux.go).
 // Every TLS listener uses DropAbandoned to skip clients that have left (tls_abandoned.go).
 package netx

@@ -46,14 +46,20 @@ func (c *TLSConn) Read(p []byte) (int, error) {
 	if !ok || err != nil {
 		return n, err
 	}
+	more, _ := c.readArrived(socket, p[n:]) // the session repeats an error other than errNoInput at the next call
+	return n + more, nil
+}
+
+// readArrived reads the records that have arrived and fit, without waiting.
+func (c *TLSConn) readArrived(socket immediate, p []byte) (n int, err error) {
 	c.link.arrived = socket
-	for err == nil && n < len(p) { // the session repeats an error other than errNoInput at the next call
+	for err == nil && n < len(p) {
 		var more int
 		more, err = c.session.Read(p[n:])
 		n += more
 	}
 	c.link.arrived = nil
-	return n, nil
+	return n, err
 }
 
 // PauseReading is that of a connection from Unpoll. On other connections it does nothing.

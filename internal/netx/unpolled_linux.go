@@ -202,6 +202,17 @@ func (c *unpolled) failure(op string, err error) error {
 	return &net.OpError{Op: op, Net: "tcp", Source: c.local, Addr: c.remote, Err: err}
 }
 
+// Control calls f with the descriptor, as syscall.RawConn does.
+func (c *unpolled) Control(f func(fd uintptr)) error {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	if c.fd < 0 {
+		return net.ErrClosed
+	}
+	f(uintptr(c.fd))
+	return nil
+}
+
 // Close implements net.Conn.
 func (c *unpolled) Close() error {
 	c.mu.Lock()

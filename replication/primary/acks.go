@@ -217,8 +217,9 @@ func (p *Primary) Heard(r *Replica) {
 // Acknowledged notes what a replica has, and what its append-only file has.
 func (p *Primary) Acknowledged(r *Replica, offset, fsynced int64) {
 	now := p.sinceStart()
+	offset = max(offset, r.acked.Load())
 	r.acked.Store(offset)
-	r.fsynced.Store(fsynced)
+	r.fsynced.Store(max(fsynced, r.fsynced.Load()))
 	r.noteCaughtUp(offset)
 	r.ackedAt.Store(now)
 	if r.commits.Acknowledge(offset) {
@@ -229,6 +230,22 @@ func (p *Primary) Acknowledged(r *Replica, offset, fsynced int64) {
 	if p.host.RefusesWrites() {
 		p.CountGoodReplicas()
 	}
+}
+
+// TakeAcks is Acknowledged for the plain acknowledgements at the start of a replica's input. It returns their length.
+func (p *Primary) TakeAcks(r *Replica, input []byte) (n int) {
+	var applied, fsynced int64
+	for {
+		offset, fack, rest, ok := replication.CutAck(input[n:])
+		if !ok {
+			break
+		}
+		applied, fsynced, n = max(applied, offset), max(fsynced, fack), len(input)-len(rest)
+	}
+	if n > 0 {
+		p.Acknowledged(r, applied, fsynced)
+	}
+	return n
 }
 
 // Received notes a replica's receipt, after Acknowledged. It counts for the commit offset, but not for WAIT.

@@ -8,7 +8,7 @@ import (
 
 // Peer is a replica's connection as its writer goroutine sees it. Only that goroutine calls it, never under the gate.
 type Peer interface {
-	// Conn returns a connection that implements syscall.Conn, or a *netx.TLSConn over one.
+	// Conn returns a connection that implements syscall.Conn or is from netx.Unpoll, or a *netx.TLSConn over one.
 	Conn() net.Conn
 	// Changed signals that the result of Gone may have changed.
 	Changed() <-chan struct{}

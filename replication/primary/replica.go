@@ -115,6 +115,12 @@ func (p *Primary) NewReplica(about *replication.Replconf, addr string, old bool,
 // Name is what the log calls the replica.
 func (r *Replica) Name() string { return r.name }
 
+// MayJoinInSyncSet reports whether its acknowledgements can count toward the commit offset.
+func (r *Replica) MayJoinInSyncSet() bool { return r.commits != nil }
+
+// SetUnread says that this node is busy with the replica's input, and reads no more. The replica is not silent then.
+func (r *Replica) SetUnread(on bool) { r.commits.SetUnread(on) }
+
 // replicaName is what the log calls a replica.
 func replicaName(ip string, port int) string {
 	if port == 0 {

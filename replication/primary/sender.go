@@ -20,7 +20,7 @@ const inlineLimit = 1 << 20
 // writer, which may block, and by workers at the reply barrier, which never do.
 type Sender struct {
 	r      *Replica
-	socket syscall.RawConn
+	socket descriptor
 	cursor *replication.Cursor // moved under mu
 
 	// lagging is set from a short write until the replica has caught up. Replies do not
@@ -33,15 +33,21 @@ type Sender struct {
 	vec    [replication.GatherBlocks][]byte
 }
 
+// descriptor is a syscall.RawConn, or a connection from netx.Unpoll.
+type descriptor interface{ Control(func(fd uintptr)) error }
+
 // follow sends the stream until the connection ends.
 func (r *Replica) follow(c *replication.Cursor) {
 	nc := r.nc
 	if r.tls != nil {
 		nc = r.tls.NetConn()
 	}
-	socket, err := nc.(syscall.Conn).SyscallConn()
-	if err != nil {
-		return
+	socket, unpolled := nc.(descriptor)
+	if !unpolled {
+		var err error
+		if socket, err = nc.(syscall.Conn).SyscallConn(); err != nil {
+			return
+		}
 	}
 	s := &Sender{r: r, socket: socket, cursor: c}
 	s.fill = s.fillSocket

@@ -341,7 +341,8 @@ func (in *Input) ack() error {
 		in.toldCompresses = !in.toldCompresses
 		notices = compression.AppendNotice(notices, in.toldCompresses)
 	}
-	_, err := in.wire.Write(replication.AppendAck(notices, offset, in.link.node.SyncedOffset()))
+	in.ackBuffer = replication.AppendAck(append(in.ackBuffer[:0], notices...), offset, in.link.node.SyncedOffset())
+	_, err := in.wire.Write(in.ackBuffer)
 	return err
 }
 

@@ -36,6 +36,7 @@ type Input struct {
 
 	noticeMu       sync.Mutex // the applier and a timer both acknowledge
 	indexNotice    string     // guarded by noticeMu: the last one that was sent
+	ackBuffer      []byte     // guarded by noticeMu
 	toldCompresses bool       // guarded by noticeMu: what the primary knows of value-compression
 
 	ackDue     bool      // the primary wants to know how far the node is
