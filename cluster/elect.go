@@ -34,11 +34,12 @@ type failoverState struct {
 	slowVotes slowVotes
 
 	// On a replica.
-	postponedFor  string // the primary that it will replace once it has its search indexes
-	postponedBoot Boot   // of that primary
-	manual        manualFailover
-	attempt       uint64 // numbers its manual failovers, and also grows across restarts
-	hindrance     string // why it cannot be elected, as last logged
+	postponedFor   string        // the primary that it will replace once it is ready; see failover_postponed.go
+	postponedUntil time.Duration // when it stops waiting to join the in-sync set
+	postponedBoot  Boot          // of that primary
+	manual         manualFailover
+	attempt        uint64 // numbers its manual failovers, and also grows across restarts
+	hindrance      string // why it cannot be elected, as last logged
 
 	// On a primary.
 	yielding  yielding

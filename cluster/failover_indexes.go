@@ -19,25 +19,9 @@ func (m *Machine) postponesFailover() bool {
 	m.logf(LogNotice, "The manual failover will start again when the search indexes are built.")
 	m.endManualFailover()
 	if cause == causeManual {
-		m.failover.postponedFor, m.failover.postponedBoot = p.id, p.rec.Version.Boot
+		m.postponeFailover(p)
 	}
 	return true
-}
-
-// tickPostponedFailover begins a manual failover that has waited for indexes, unless the shard has changed since.
-func (m *Machine) tickPostponedFailover() {
-	p := m.nodes[m.failover.postponedFor]
-	switch {
-	case m.failover.postponedFor == "":
-	case p == nil || p.id != m.self.rec.Primary || p.fail || p.rec.Version.Boot != m.failover.postponedBoot || m.data.Diverged:
-		m.logf(LogWarning, "The manual failover that was waiting for search indexes is canceled.")
-		m.failover.postponedFor = ""
-	case !m.indexesBehind(p) && !m.failingOver():
-		m.failover.postponedFor = ""
-		if err := m.Failover(m.now, FailoverAgreed); err != nil {
-			m.logf(LogWarning, "The manual failover that was waiting for search indexes cannot start: %v", err)
-		}
-	}
 }
 
 func (r *reader) indexState() indexstate.State {

@@ -168,16 +168,16 @@ func (m *Machine) Failover(now time.Duration, mode FailoverMode) error {
 		return errFailoverDiverged
 	case mode != FailoverTakeover && m.self.rolledBack():
 		return errRolledBack
-	case mode != FailoverTakeover && !m.sync.electable(p):
+	case mode == FailoverForce && !m.sync.electable(p):
 		return errNotInSync
 	}
 	m.endManualFailover()
 	wasPostponed := m.failover.postponedFor != ""
 	m.failover.postponedFor = ""
-	if mode == FailoverAgreed && m.indexesBehind(p) {
-		m.failover.postponedFor, m.failover.postponedBoot = p.id, p.rec.Version.Boot
+	if awaited := m.failoverAwaits(p); mode == FailoverAgreed && awaited != "" {
+		m.postponeFailover(p)
 		if !wasPostponed {
-			m.logf(LogNotice, "Manual failover user request accepted. It will start when the search indexes are built.")
+			m.logf(LogNotice, "Manual failover user request accepted. It will start when %s.", awaited)
 		}
 		return nil
 	}

@@ -312,6 +312,24 @@ var syncSchedules = []struct {
 		require.Equal(s.t, errResetRecovering, p.m.Reset(s.now, ResetRequest{Empty: true}))
 		r.server.synced, r.server.broken = true, false
 	}},
+	{"a manual failover waits for its replica to join, but not for ever", 1, func(s *sim, p, r *simNode) {
+		leave := func() {
+			r.lagging = true
+			s.until(3*time.Second, "shrink", func() bool { return !r.m.sync.shardSync().members.hasID(r.id()) })
+			s.must(s.failover(r, FailoverAgreed))
+		}
+		leave()
+		r.lagging = false
+		s.until(manualFailoverTimeout, "the failover", r.m.self.owner)
+		s.awaitInSync()
+		p, r = r, p
+		leave()
+		s.run(manualFailoverTimeout + time.Second)
+		r.lagging = false
+		s.awaitInSync()
+		s.run(time.Second)
+		require.True(s.t, p.m.self.owner())
+	}},
 	{"a primary fails while a member loads a snapshot", 1, func(s *sim, p, r *simNode) {
 		s.crashWith(p, 1)
 		r.server.onlyOnDisk = true

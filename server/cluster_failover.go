@@ -55,6 +55,9 @@ func (b *bus) published(v *cluster.View) {
 	if v.Resigns(was) {
 		b.s.repl.link.Resign()
 	}
+	if v.Durability().Async() != was.Durability().Async() {
+		b.s.repl.link.ModeChanged()
+	}
 	drain := &b.s.life.leaving.drain
 	removed := drain.departure.observe(v)
 	b.s.deny(denyRemoved, removed)

@@ -232,9 +232,14 @@ func TestMemberLeavesOnlyAfterItsRemoval(t *testing.T) {
 	t.Parallel()
 	p, r := startSyncPair(t)
 	require.Equal(t, "+OK", p.do("SET", "{a}", "1"))
-	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "1"))
+	setMinimum := func(n string) {
+		for _, node := range []*restartable{p, r} {
+			require.Equal(t, "+OK", node.do("CONFIG", "SET", "cluster-min-in-sync-replicas", n))
+		}
+	}
+	setMinimum("1")
 	require.Contains(t, r.do("CLUSTER", "RESET"), "has not released this replica")
-	require.Equal(t, "+OK", p.do("CONFIG", "SET", "cluster-min-in-sync-replicas", "0"))
+	setMinimum("0")
 	poll.Equal(t, "+OK", func() string { return r.do("CLUSTER", "RESET") }, "the reset")
 	awaitInSync(t, p, "0")
 }

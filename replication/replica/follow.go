@@ -13,6 +13,7 @@ import (
 	"clusternode/internal/datasafety/discard"
 	"clusternode/internal/netx/reserve"
 	"clusternode/internal/storage/compression"
+	"clusternode/internal/sys/chans"
 	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
 	"clusternode/replication/replstate"
@@ -309,10 +310,19 @@ func (in *Input) acknowledge(connected context.Context, member string) {
 		select {
 		case <-every.C:
 			every.Reset(in.ackPeriod())
+		case <-in.modeChanged:
+			every.Reset(in.ackPeriod())
 		case <-in.link.aof.AckDue():
 		case <-connected.Done():
 			return
 		}
+	}
+}
+
+// ModeChanged says that the shard has become synchronous or asynchronous, which changes the period of acknowledgements.
+func (l *Link) ModeChanged() {
+	if in := l.input.Load(); in != nil {
+		chans.Notify(in.modeChanged)
 	}
 }
 

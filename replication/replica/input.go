@@ -39,6 +39,8 @@ type Input struct {
 	ackBuffer      []byte     // guarded by noticeMu
 	toldCompresses bool       // guarded by noticeMu: what the primary knows of value-compression
 
+	modeChanged chan struct{} // see Link.ModeChanged; capacity 1
+
 	ackDue     bool      // the primary wants to know how far the node is
 	toldOfDisk time.Time // when the log heard last that saving fails
 }
@@ -59,6 +61,7 @@ func (f *follower) newInput(wire *replication.Wire) *Input {
 	in := &Input{link: f.link, f: f, wire: wire, origin: f.origin, over: &f.over, Buf: make([]byte, 0, applyBuffer)}
 	in.offset, in.toldCompresses = f.link.repl.Stream.Offset(), f.compresses
 	in.ahead = readAhead{wire: wire, received: in.sendReceipt, end: in.offset}
+	in.modeChanged = make(chan struct{}, 1)
 	in.ahead.changed.L = &in.ahead.mu
 	return in
 }

@@ -36,6 +36,8 @@ type Options struct {
 	Inside []string
 	// Args are directives as on the command line, after --port, --dir and --save "".
 	Args []string
+	// DefaultSave leaves out --save "", so the server has its default persistence.
+	DefaultSave bool
 	// Config, unless it is empty, is the content of a configuration file in Dir. CONFIG REWRITE needs one.
 	Config string
 	// Verb runs `binary verb --port N --dir DIR args...` in place of a single node.
@@ -144,7 +146,10 @@ func launchOnce(bin Binary, opts Options) (*Server, error) {
 		s.args = append(s.args, "--port", "0")
 	}
 	if opts.Verb == "" {
-		s.args = append(s.args, "--bind", s.host, "--save", "")
+		s.args = append(s.args, "--bind", s.host)
+	}
+	if opts.Verb == "" && !opts.DefaultSave {
+		s.args = append(s.args, "--save", "")
 	}
 	s.args = append(s.args, opts.Args...)
 	if err := s.run(); err != nil {
