@@ -109,7 +109,10 @@ func (o *OpenSlots) update() {
 }
 
 // Unsettled reports whether a slot takes no writes, because the target may have copies of its keys.
-func (o *OpenSlots) Unsettled(slot slots.Slot) bool { return o.view.Load().IsUnsettled(slot) }
+func (o *OpenSlots) Unsettled(slot slots.Slot) bool {
+	v := o.view.Load()
+	return v != nil && v.IsUnsettled(slot)
+}
 
 // Overdue reports whether writes to unsettled slots are refused with ErrUnsettled, instead of waiting.
 func (o *OpenSlots) Overdue() bool { return o.overdue.Load() }

@@ -95,7 +95,7 @@ func TestCliReplacesNodes(t *testing.T) {
 	c.requireKeys()
 	for _, n := range c.members {
 		n.until("the old primary's new role", func() bool {
-			return strings.Contains(n.do("CLUSTER", "REPLICAS", myID(replacement)).String(), myID(old))
+			return strings.Count(n.do("CLUSTER", "NODES").Str, "slave "+myID(replacement)) == 2
 		})
 	}
 	c.run("del-node", replacement.Addr, myID(old))
