@@ -222,6 +222,8 @@ func TestEveryAdvisedCommandHasACase(t *testing.T) {
 		"CLUSTER FORGET", "voters remove",
 		// profile_test.go runs this.
 		"call --one-node",
+		// server/lost_writes_test.go runs this.
+		"REPLICAOF NO ONE",
 		// server/lost_slots_test.go runs this.
 		"CONFIG SET retain-replaced-files no",
 		// internal/testing/voters/copies_test.go runs these.

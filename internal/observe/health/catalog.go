@@ -196,7 +196,7 @@ var Catalog = []State{
 	{Kind: Loading, Alert: ProblemAlert},
 	// A [restarted primary](../data/replication.md#restart-of-a-cluster-primary) waits for a node that may have newer
 	// data. Outside a cluster, it may have [lost writes](../data/replication.md#crash-of-a-standalone-primary).
-	// Repair: Start that node, or run the command that `check` prints.
+	// Repair: Start that node, or decide with REPLICAOF NO ONE.
 	{Kind: Recovering, Alert: ProblemAlert},
 	// A node replies BUSY.
 	// Repair: SCRIPT KILL.
@@ -276,7 +276,7 @@ var Catalog = []State{
 	// Repair: Check its CPU and slow log.
 	{Kind: QueueFull, Warning: true, Alert: WarningAlert},
 	// A replica [refuses a snapshot](../data/persistence.md#a-replica-keeps-its-data) that may lack its keys.
-	// Repair: Run the command that `check` prints.
+	// Repair: Run the command that `check` prints, or outside a cluster the log.
 	{Kind: KeepsData, Alert: ProblemAlert},
 	// `value-compression` is off on a node whose primary or data needs it.
 	// Repair: Turn it on in the whole shard.
