@@ -13,6 +13,8 @@ import (
 	"clusternode/cluster"
 	clustercmd "clusternode/internal/command/cluster"
 	"clusternode/internal/command/core"
+	"clusternode/internal/netx"
+	"clusternode/keyspace"
 	"clusternode/replication/replstate"
 	"clusternode/slots"
 )
@@ -146,14 +148,24 @@ func (s *Slots) MigrateSlots(x *core.Ctx) {
 	s.startMoves(x, groups, replstate.RandomID)
 }
 
-// startMoves is queueMoves with a reply.
+// startMoves is queueMoves with a reply. A node that has just joined needs a moment for its first in-sync set, so it
+// waits for that, except during EXEC.
 func (s *Slots) startMoves(x *core.Ctx, groups []clustercmd.SlotMove, name func() string) {
-	if _, err := s.queueMoves(groups, name); err != nil {
-		x.W.Error(err.Error())
-		return
+	for end := time.Now().Add(firstSetPatience); ; {
+		_, err := s.queueMoves(groups, name)
+		if err == nil {
+			x.W.OK()
+			return
+		}
+		mayWait := errors.Is(err, cluster.ErrTargetAsync) && x.Locker != keyspace.NoLock && time.Now().Before(end)
+		if !mayWait || !netx.Sleep(s.stopping, takePoll) {
+			x.W.Error(err.Error())
+			return
+		}
 	}
-	x.W.OK()
 }
+
+const firstSetPatience = 2 * time.Second
 
 // queueMoves queues a migration for each group.
 func (s *Slots) queueMoves(groups []clustercmd.SlotMove, name func() string) ([]*SlotMigration, error) {

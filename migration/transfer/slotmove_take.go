@@ -91,7 +91,7 @@ func (s *Slots) Establish(x *core.Ctx, c SourceConn) *Import {
 }
 
 // beginImport first waits until the node can keep the keys on disk. It also waits briefly if the slots have just left
-// this node, and their keys are still kept for the standbys.
+// this node, and their keys are still kept for the standbys, or if its first in-sync set is not confirmed yet.
 func (s *Slots) beginImport(m *SlotMigration) error {
 	if s.files != nil {
 		release, err := s.files.BeginImport(true)
@@ -111,7 +111,8 @@ func (s *Slots) beginImport(m *SlotMigration) error {
 			mach.CloseImporting(at, m.source, &empty)
 			return mach.Import(at, m.source, &m.slots)
 		})
-		if !errors.Is(err, region.ErrKeysKept) || time.Now().After(end) || !netx.Sleep(s.stopping, keptKeysPoll) {
+		passing := errors.Is(err, region.ErrKeysKept) || errors.Is(err, cluster.ErrTargetAsync)
+		if !passing || time.Now().After(end) || !netx.Sleep(s.stopping, keptKeysPoll) {
 			return err
 		}
 	}
