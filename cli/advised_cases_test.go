@@ -18,11 +18,12 @@ import (
 )
 
 const (
-	fixedVoters = " --cluster-voters 3"
-	synchronous = " --cluster-durability sync"
-	patientBus  = " --cluster-node-timeout 60000"
-	eastActive  = " --cluster-region east --cluster-active-region east"
-	noFailover  = " --cluster-replica-no-failover yes"
+	fixedVoters  = " --cluster-voters 3"
+	synchronous  = " --cluster-durability sync"
+	asynchronous = " --cluster-durability async"
+	patientBus   = " --cluster-node-timeout 60000"
+	eastActive   = " --cluster-region east --cluster-active-region east"
+	noFailover   = " --cluster-replica-no-failover yes"
 
 	reassign    = "fix * --fix-with-unreachable-primaries"
 	restoreLost = "restore * --from DIR --slots * --missing-only"
@@ -113,13 +114,13 @@ var adviceCases = []adviceCase{
 		"restore $0 --from * --missing-only --dry-run", "restore $0 --from * --missing-only",
 		"$0 CLUSTER DISMISS retained",
 	}, func(p *patient) {
-		p.form(2, 0, "")
+		p.form(2, 0, asynchronous)
 		p.do(1, "CLUSTER SETSLOT "+p.do(1, "CLUSTER KEYSLOT 3")+" NODE "+p.id(1))
 		p.cure("data-retained")
 		p.requireKeys()
 	}},
 	{"lost primary of a restarted replica", []string{"failover $3 --force", removeNode}, func(p *patient) {
-		p.form(3, 1, " --appendonly yes --cluster-replica-validity-factor 1000")
+		p.form(3, 1, asynchronous+" --appendonly yes --cluster-replica-validity-factor 1000")
 		p.crash(3, 0)
 		require.NoError(p.t, p.nodes[3].Restart())
 		p.check(func(r checkResult) bool { // the command is in the advice for the primary
@@ -276,19 +277,14 @@ var adviceCases = []adviceCase{
 		p.obey(p.follow("uncovered-slots"))
 		p.follow("unreachable")
 	}},
-	{"open slot and stray keys", []string{"fix *", "$0 SAVE", restoreLost}, func(p *patient) {
+	{"open slot and stray keys", []string{"fix *", "fix *"}, func(p *patient) {
 		p.form(2, 0, patientBus)
 		importing := "CLUSTER SETSLOT 15495 IMPORTING " + p.id(1)
 		p.do(0, importing+"; ASKING; SET a stray")
 		p.cure("open-slots")
 		p.do(0, importing+"; ASKING; SET {a}2 stray; CLUSTER SETSLOT 15495 STABLE")
-		p.must("call $0 CONFIG SET cluster-durability sync")
-		for i := range p.nodes {
-			p.await(i, "INFO replication", "cluster_durability:sync")
-		}
-		p.fillIn["DIR"] = p.nodes[0].Dir
-		p.obey(run(p.t, p.words("check $0 --search-multiple-owners")...).out)
-		p.do(0, "CLUSTER FLUSHSLOT 15495")
+		_, problems, _ := strings.Cut(run(p.t, p.words("check $0 --search-multiple-owners")...).out, "[ERR]")
+		p.obey(problems)
 		require.NotContains(p.t, run(p.t, p.words("check $0 --search-multiple-owners --json")...).out, "stray-keys")
 		require.Equal(p.t, "stray,stray", values(p.t, p.nodes[1], "a", "{a}2"))
 	}},
@@ -301,7 +297,7 @@ var adviceCases = []adviceCase{
 		p.fillIn["HOST:PORT"] = p.nodes[0].Addr
 		p.execute(commandsIn(run(p.t, "check", p.nodes[3].Addr).out)[1])
 		p.cure("witness-without-vote")
-		p.do(0, "CONFIG SET cluster-durability sync")
+		p.do(0, "CONFIG SET cluster-durability async")
 		p.cure("durability")
 		p.obey(run(p.t, p.words("del-node $0 $2")...).err)
 	}},
@@ -325,7 +321,7 @@ var adviceCases = []adviceCase{
 		"add-node NEW_HOST:PORT $0 --replica", "$1 CONFIG SET cluster-replica-no-failover no", "$0 CONFIG SET appendonly yes",
 		"$0 CONFIG SET min-replicas-to-write 1", "$1 CONFIG SET masterauth PASSWORD", "$1 CLIENT KILL TYPE master", "$0 SHUTDOWN ABORT",
 	}, func(p *patient) {
-		p.form(1, 0, patientBus+" --shutdown-timeout 600")
+		p.form(1, 0, patientBus+asynchronous+" --shutdown-timeout 600")
 		p.add(1, patientBus+noFailover+" --appendonly yes --replica-read-only no")
 		p.fillIn = map[string]string{"NEW_HOST:PORT": p.nodes[1].Addr, "PASSWORD": ""}
 		p.cure("no-replica")

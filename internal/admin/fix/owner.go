@@ -12,11 +12,12 @@ import (
 
 // assignOwner makes r.Owner the only owner of the repair's slots.
 func assignOwner(r *topology.Repair) error {
-	synchronous := func(n *topology.Node) bool { return n.Synchronous }
-	if len(r.Losers) > 0 && (r.Owner.Synchronous || slices.ContainsFunc(r.Losers, synchronous)) {
+	involved := append([]*topology.Node{r.Owner}, r.Losers...)
+	synchronous := slices.ContainsFunc(involved, func(n *topology.Node) bool { return n.Synchronous })
+	if len(r.Losers) > 0 && synchronous && slices.ContainsFunc(involved, (*topology.Node).StoresNoMode) {
 		return fmt.Errorf("the keys of slots %s must be migrated one by one, "+
-			"which synchronous replication does not allow. "+
-			"Set cluster-durability async on all nodes, run fix again, and then restore the setting", &r.Slots)
+			"which synchronous replication does not allow before 0.7.0. "+
+			"Set cluster-durability async on all nodes, run fix again, and then set it to sync", &r.Slots)
 	}
 	for _, loser := range r.Losers {
 		if err := requireNoPinnedKeys(loser, &r.Slots); err != nil {

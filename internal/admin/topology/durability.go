@@ -78,6 +78,9 @@ func (n *Node) storedMode() StoredMode {
 	return StoredMode{client.InfoField(info, field), client.InfoField(info, field+"_reason")}
 }
 
+// StoresNoMode reports whether the node is Redis, Valkey or a release before 0.7.0.
+func (n *Node) StoresNoMode() bool { return n.storedMode().Mode == "" }
+
 // AwaitStoredMode waits until the nodes of a new cluster agree on its mode. It returns at once if one stores none.
 func (v *View) AwaitStoredMode(s *Access) (stored StoredMode, err error) {
 	err = s.Await(SettleLimit, func() (err error) {

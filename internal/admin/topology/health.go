@@ -163,6 +163,7 @@ func (v *View) Diagnose(moving bool, doubts *SlotDoubts) (problems, warnings []P
 	uncovered := slices.ContainsFunc(problems, func(p Problem) bool { return p.Kind == health.Uncovered })
 	own, risks := v.findings(reports, func(n *Node, kind health.Kind) (explained bool) {
 		return kind == health.ClusterDown && uncovered ||
+			kind == health.SingleCopy && !n.Slots.Empty() && !v.hasReplica(n) || // no-replica has the command
 			kind == health.LinkDown && slices.ContainsFunc(v.LostPrimaries(), func(p *Node) bool { return p.ID == n.Primary })
 	})
 	regionsLost, regionsWeak := v.regionProblems()

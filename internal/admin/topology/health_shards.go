@@ -24,13 +24,14 @@ func (v *View) replaced(n *Node) bool {
 		!slices.ContainsFunc(v.owners(), func(p *Node) bool { return len(v.liveReplicasOf(p)) == 0 })
 }
 
+// hasReplica ignores standbys, which cannot be elected. It counts a replica that is down, which is a problem already.
+func (v *View) hasReplica(p *Node) bool {
+	return slices.ContainsFunc(v.ReplicasOf(p.ID), func(r *Node) bool { return !r.Standby })
+}
+
 // replicaWarnings reports the shards that have no replica, and the entries of replaced nodes.
 func (v *View) replicaWarnings() (out []Problem) {
-	// A synchronous shard says so itself, and a replica that is down is a problem already.
-	electable := func(r *Node) bool { return !r.Standby }
-	alone := slices.DeleteFunc(v.owners(), func(p *Node) bool {
-		return p.Conn == nil || p.Synchronous || slices.ContainsFunc(v.ReplicasOf(p.ID), electable)
-	})
+	alone := slices.DeleteFunc(v.owners(), func(p *Node) bool { return p.Conn == nil || v.hasReplica(p) })
 	where := ""
 	if r := v.Regions(); r.On() {
 		where = " with cluster-region " + r.Target()

@@ -71,19 +71,11 @@ func (v *View) Strays() ([]Problem, error) {
 			}
 		}
 		if keys > 0 {
-			out = append(out, Problem{kindStrays, fmt.Sprintf("%s has %s in slots that it does not own: %s. %s", n.Addr, errtext.Count(keys, "key"), &where, v.strayAdvice(n, &where))})
+			out = append(out, Problem{kindStrays, fmt.Sprintf("%s has %s in slots that it does not own: %s. %s",
+				n.Addr, errtext.Count(keys, "key"), &where, v.fixAdvice())})
 		}
 	}
 	return out, nil
-}
-
-// strayAdvice recommends fix, unless synchronous replication would refuse its key-by-key migration.
-func (v *View) strayAdvice(n *Node, where *slots.Set) string {
-	if len(v.gaps()) > 0 || !slices.ContainsFunc(v.Primaries(), func(p *Node) bool { return p.Synchronous }) {
-		return v.fixAdvice()
-	}
-	return "If you need them, copy them to their owners with these commands, where DIR is its dir. Afterwards, delete them on that node with CLUSTER FLUSHSLOT:" +
-		v.nodeCommand(n, "SAVE") + v.restoreCommand(where)
 }
 
 // ExistingKeys returns those of the keys that the node has in the selected database.
