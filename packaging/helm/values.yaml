@@ -5,7 +5,7 @@ shards: 3
 replicas: 1
 # What is balanced among the shards: slots, memory or load.
 balance: slots
-# With two or more replicas, acknowledge a write only when it has two copies. It needs cluster-durability sync.
+# With two or more replicas, acknowledge a write only when it has two copies. It needs synchronous replication.
 requireTwoCopies: false
 
 # The defaults name the image that `make image` builds. Push it to your registry, and set its name here.
@@ -17,6 +17,7 @@ imagePullSecrets: []
 
 # Directives. A list repeats the directive. A change of a shareable directive reaches all pods at once.
 # Any other change restarts the pods one at a time. The value null removes a directive.
+# Replication is synchronous, except in a cache. Removing cluster-durability keeps the mode that it has set.
 config:
   # The pods get join once the cluster has formed, unless it is a cache.
   cluster-autopilot: "yes"
@@ -121,7 +122,7 @@ zones:
   # The pod label that sets availability-zone.
   podLabel: topology.kubernetes.io/zone
 
-# With cluster-durability sync, maxmemory as a percentage of limits.memory.
+# If config has cluster-durability sync, maxmemory as a percentage of limits.memory.
 # Images up to 0.5.0 need 35, and later ones can use 60.
 syncMemoryPercent: 35
 # With limits.memory, config.maxmemory defaults to 60% of it, or to 35% with repl-diskless-load swapdb.

@@ -108,6 +108,14 @@ func (c *localCluster) create(v *topology.View) error {
 			plan.Replicas[shard] = append(plan.Replicas[shard], i)
 		}
 	}
+	for _, n := range v.Nodes {
+		// The cluster decides its mode before it gets the tenants, and might count as a cache.
+		if c.o.hasTenants() && n.Setting("cluster-durability") == "auto" {
+			if _, err := n.Conn.Do("CONFIG", "SET", "cluster-durability", "sync"); err != nil {
+				return err
+			}
+		}
+	}
 	if err := v.Assign(plan); err != nil {
 		return err
 	}

@@ -90,6 +90,17 @@ func TestChartCheckJob(t *testing.T) {
 	require.ErrorContains(t, check(render(t)), "existing databases")
 }
 
+func TestChartWithTenantsIsNoCache(t *testing.T) {
+	const evicts = "proxy.enabled=true,config.maxmemory-policy=allkeys-lru"
+	const tenant = evicts + ",tenants.jobs.maxmemory=1gb"
+	for values, want := range map[string]string{
+		evicts: "auto", tenant: "sync", tenant + ",config.cluster-durability=async": "async",
+	} {
+		require.Equal(t, want, render(t, "--set", values).load(t, "").String("cluster-durability"), values)
+	}
+	require.Equal(t, "auto", render(t, "--is-upgrade", "--set", tenant).load(t, "").String("cluster-durability"))
+}
+
 func TestChartDerivesMaxmemory(t *testing.T) {
 	for values, want := range map[string]int64{
 		"2.5Gi": 1536 << 20, "500M": 300e6, "1e9": 600e6, "1000000000": 600e6,

@@ -10,7 +10,8 @@ import (
 
 func TestPodsCache(t *testing.T) {
 	r := newRelease(t, "cache-clusternode")
-	r.install(t, "shards=1,replicas=2,persistence.enabled=false,config.cluster-accept-data-loss=yes")
+	r.install(t, "shards=1,replicas=2,persistence.enabled=false,config.cluster-accept-data-loss=yes,"+
+		"config.cluster-durability=async")
 	r.settle(t, 1, 2)
 
 	step(t, "lose two of three voters", func(t *testing.T) {

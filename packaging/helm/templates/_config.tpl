@@ -30,6 +30,11 @@ maxmemory {{ . }}
 {{- if and .Values.requireTwoCopies (not (hasKey .Values.config "cluster-min-in-sync-replicas")) }}
 cluster-min-in-sync-replicas {{ ternary 1 0 (ge (int .Values.replicas) 2) }}
 {{- end }}
+{{- /* A new cluster decides its mode before it gets the tenants, and would count as a cache. */}}
+{{- $evicts := get .Values.config "maxmemory-policy" | toString | lower | hasPrefix "allkeys-" }}
+{{- if and .Release.IsInstall .Values.tenants $evicts (not (get .Values.config "cluster-durability")) }}
+cluster-durability sync
+{{- end }}
 {{- $known := .Files.Get "files/directives.txt" | splitList "\n" }}
 {{- range $name, $value := .Values.config }}
 {{- include "clusternode.checkDirective" $name }}

@@ -2,6 +2,7 @@
 # Makes the shared settings equal to the values, because they override the pods' file. An invalid value ends an upgrade
 # before anything changes. It also runs after an installation, whose volumes may have the settings of an earlier one.
 # A removed directive is reset to its default. Unsetting it would bring back the value that each pod read at its start.
+# cluster-durability is the exception: a mode that was chosen stays.
 {{- $args := concat (list "configure") (include "clusternode.sharedLines" . | fromJsonArray) (list "--reset" "--timeout=300000") }}
 {{- range include "clusternode.perPodDirectives" . | fromJsonArray }}
 {{- $args = append $args (print "--unset=" .) }}
