@@ -53,6 +53,8 @@ func startShard(ct contender, synchronous bool) (shard []*running, err error) {
 	args := []string{"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"}
 	if synchronous {
 		args = append(args, "--cluster-durability", "sync")
+	} else if ct.clusternode {
+		args = append(args, "--cluster-durability", "async")
 	}
 	primary, err := ct.start(args...)
 	if err != nil {

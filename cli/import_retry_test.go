@@ -129,7 +129,7 @@ func TestAtomicMigrationIsRetried(t *testing.T) {
 func TestMigrationWaitsForSynchronousTarget(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	d := startSyncSide(t, 3, 0)
+	d := startSyncSide(t, 3, 0, "--cluster-durability", "async")
 	const refusal = `return redis.error_reply("ERR The source replicates synchronously, but the target does not yet.")`
 	migrate := func() string {
 		var tries atomic.Int64

@@ -86,7 +86,7 @@ func TestRestoreAwaitsReplicasOfEarlierPass(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
 	p := &patient{votingNodes: &votingNodes{t: t}}
-	p.form(3, 1, patientBus)
+	p.form(3, 1, patientBus+asynchronous)
 	dir := t.TempDir()
 	p.must("backup $0 --to " + dir)
 	p.must("call $0 --only-primaries FLUSHALL")

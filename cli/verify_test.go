@@ -22,10 +22,15 @@ func verified(t *testing.T, status int, args ...string) (r compare.VerifyResult)
 	return r
 }
 
+// writableReplicas adds the directives that let a test change a replica's data. A synchronous one is always read-only.
+func writableReplicas(directives ...string) []string {
+	return append(directives, "--replica-read-only", "no", "--cluster-durability", "async")
+}
+
 func TestVerifyAndRepair(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	d := startSyncSide(t, 1, 2, "--cluster-voters", "3", "--replica-read-only", "no", "--cluster-databases", "2")
+	d := startSyncSide(t, 1, 2, writableReplicas("--cluster-voters", "3", "--cluster-databases", "2")...)
 	primary, replicas := d.withRole("master")[0], d.withRole("slave")
 	d.on(primary, "SET a 1; SELECT 1; SET \xff 2; WAIT 2 0")
 	require.Len(t, verified(t, 0, d.addr()).Replicas, 2)
@@ -87,7 +92,8 @@ func TestVerifyComparesFunctionLibraries(t *testing.T) {
 func TestVerifyNamesTenants(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	g := (&votingNodes{t: t}).startSteady(3, append([]string{"--requirepass", "pw", "--masterauth", "pw", "--replica-read-only", "no"}, busSecret...)...)
+	directives := append(writableReplicas("--requirepass", "pw", "--masterauth", "pw"), busSecret...)
+	g := (&votingNodes{t: t}).startSteady(3, directives...)
 	g.must("-a pw create $0 $1 $2 --replicas 2")
 	g.must("-a pw tenant $0 add jobs --sharded")
 	access := topology.Access{Ctx: t.Context()}
@@ -115,7 +121,7 @@ func TestVerifyNamesTenants(t *testing.T) {
 func TestBackupsAvoidAReplicaWithAMismatch(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	d := startSyncSide(t, 1, 2, "--cluster-voters", "3", "--replica-read-only", "no")
+	d := startSyncSide(t, 1, 2, writableReplicas("--cluster-voters", "3")...)
 	d.on(d.withRole("master")[0], "SET a 1; WAIT 2 0")
 	for _, r := range d.withRole("slave") {
 		d.on(r, "FLUSHALL")
@@ -130,7 +136,7 @@ func TestBackupsAvoidAReplicaWithAMismatch(t *testing.T) {
 func TestBackupsAndQueriesAvoidADivergedReplica(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	d := startSyncSide(t, 1, 2, append([]string{"--cluster-voters", "3", "--replica-read-only", "no"}, busSecret...)...)
+	d := startSyncSide(t, 1, 2, append(writableReplicas("--cluster-voters", "3"), busSecret...)...)
 	primary, replica := d.withRole("master")[0], d.withRole("slave")[0]
 	d.on(primary, "TS.ADD t 1 1 LABELS l v; SET {a}1 v; WAIT 2 0")
 	for _, r := range d.withRole("slave") {

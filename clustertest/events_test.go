@@ -21,7 +21,9 @@ import (
 
 func TestClusterEvents(t *testing.T) {
 	t.Parallel()
-	c := clustertest.Start(t, clustertest.Options{Replicas: 1, NodeTimeout: 2 * time.Second})
+	c := clustertest.Start(t, clustertest.Options{
+		Replicas: 1, NodeTimeout: 2 * time.Second, Directives: []string{"--cluster-durability", "async"},
+	})
 	a, b, seed := c.Owner("b"), c.Owner("c"), c.Owner("a")
 	run := func(args ...string) (int, string) {
 		var out bytes.Buffer

@@ -49,7 +49,7 @@ func TestSynchronousClusterLosesNoWrite(t *testing.T) {
 
 	source, target := c.Owner(key), c.Owner("c")
 	targetID := say(target, "CLUSTER", "MYID")
-	require.Contains(t, say(source, "CLUSTER", "SETSLOT", "0", "NODE", targetID), "cluster reshard")
+	require.Contains(t, say(source, "CLUSTER", "SETSLOT", "0", "NODE", targetID), "still hold keys")
 	c.MoveSlots(source, target, 10)
 	require.Equal(t, target, c.Owner(key))
 	awaitWrites()

@@ -23,12 +23,18 @@ type dbNode struct {
 
 // startDBCluster starts a node for each number of databases. The first owns the slots up to
 // 16382, including 3300 for {b}, and the second the last slot.
-func startDBCluster(t *testing.T, databases ...int) (nodes []dbNode) {
+func startDBCluster(t *testing.T, databases ...int) []dbNode {
+	return startDBClusterIn(t, "auto", databases...)
+}
+
+// startDBClusterIn is startDBCluster with a value of cluster-durability.
+func startDBClusterIn(t *testing.T, mode string, databases ...int) (nodes []dbNode) {
 	first, err := testserver.FreePorts(len(databases))
 	require.NoError(t, err)
 	for i, dbs := range databases {
 		port := strconv.Itoa(first + i)
 		n := startNode(t, false, "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes",
+			"--cluster-durability", mode,
 			"--cluster-databases", strconv.Itoa(dbs), "--repl-diskless-sync-delay", "0", "--cluster-allow-replica-migration", "no")
 		nodes = append(nodes, dbNode{n, n.dial(), n.s.bus.node.View().MyID(), port})
 	}
@@ -52,7 +58,7 @@ func (n dbNode) awaitKeys(t *testing.T, keys int) {
 // The replies are those of Valkey 9.1.
 func TestClusterDatabasesKeyByKey(t *testing.T) {
 	testrun.Tier2(t)
-	nodes := startDBCluster(t, 4, 4)
+	nodes := startDBClusterIn(t, "async", 4, 4) // in sync mode, such a slot migrates atomically
 	a, b := nodes[0], nodes[1]
 	a.expect("SELECT 4", "out of range", "SELECT 1", "+OK", "MSET {b}1 x {b}2 y", "+OK", "MOVE {b}2 2", ":1", "MOVE {b}1 4", "out of range",
 		"COPY {b}1 {b}3 DB 3", ":1", "SWAPDB 0 1", "not allowed in cluster mode",
@@ -162,7 +168,7 @@ func TestClusterDatabasesSlotCommands(t *testing.T) {
 
 // valkey-cli del-node resets a drained node, which may not have deleted the migrated keys yet.
 func TestResetDeletesKeysOfLostSlots(t *testing.T) {
-	nodes := startDBCluster(t, 2, 2)
+	nodes := startDBClusterIn(t, "async", 2, 2)
 	a, b := nodes[0], nodes[1]
 	b.expect("SELECT 1", "+OK", "SET {hia}k v", "+OK", "CLUSTER RESET", "containing keys")
 	b.expect("DEBUG DROP-CLUSTER-PACKET-FILTER 1", "+OK") // without PONG, it cannot tell that the loss is known

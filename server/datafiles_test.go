@@ -153,7 +153,7 @@ func (n *testNode) holdCleanup(t *testing.T) (resume func()) {
 func TestCleanupWaitsForPromotion(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	p, r := startShardPair(t)
+	p, r := startAsyncPair(t)
 	p.eventually(t, "+OK", "SET", "b", "v")
 	r.eventually(t, ":1", "DBSIZE")
 	p.s.Close()
@@ -171,7 +171,7 @@ func TestCleanupWaitsForPromotion(t *testing.T) {
 // A deletion after the offset at which the replica takes over would cost the old primary a full resynchronization.
 func TestCleanupWaitsForManualFailover(t *testing.T) {
 	t.Parallel()
-	p, r := startShardPair(t)
+	p, r := startAsyncPair(t)
 	p.eventually(t, "+OK", "SET", "b", "v")
 	r.eventually(t, ":1", "DBSIZE")
 	require.Equal(t, "+OK", p.do("CLUSTER", "DELSLOTS", "3300"))
@@ -190,7 +190,7 @@ func TestCleanupWaitsForManualFailover(t *testing.T) {
 func TestFileKeepsPositionWithoutBacklog(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	p, r := startShardPair(t, "--repl-backlog-ttl", "1")
+	p, r := startAsyncPair(t, "--repl-backlog-ttl", "1")
 	p.eventually(t, "+OK", "SET", "k", "old")
 	r.eventually(t, ":1", "DBSIZE")
 	require.Equal(t, "+OK", r.do("SAVE"))

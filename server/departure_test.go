@@ -28,7 +28,7 @@ func (n *testNode) onlyRedirects() bool { return denial(n.s.denials.Load())&deny
 func TestStoppingNodeOnlyRedirects(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	old, next := startShardPair(t, "--save", "3600 1", "--replica-serve-stale-data", "no")
+	old, next := startAsyncPair(t, "--save", "3600 1", "--replica-serve-stale-data", "no")
 	app, subscriber, moved := old.dial(), old.dial(), movedTo(next.testNode)
 	sharded := old.dial()
 	subscriber.talk("SUBSCRIBE b", "subscribe")
@@ -114,7 +114,7 @@ func TestDepartingNodeResetsNoSubscriber(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
 	for _, departure := range []string{"SHUTDOWN", "CLUSTER RESET"} {
-		primary, replica := startShardPair(t)
+		primary, replica := startAsyncPair(t)
 		poll.Until(t, func() bool { return replica.s.life.leaving.drain.departure.former.Load() != nil })
 		const subscribers = 100
 		ends := make(chan error, subscribers)
@@ -221,7 +221,7 @@ func TestRemovedNodeLeadsClientsToItsCluster(t *testing.T) {
 
 func TestRemovedNodeFoundsAnotherCluster(t *testing.T) {
 	t.Parallel()
-	_, removed := startShardPair(t)
+	_, removed := startAsyncPair(t)
 	subscriber := removed.dial()
 	subscriber.talk("SSUBSCRIBE b", "ssubscribe")
 	require.Equal(t, "+OK", removed.do("CLUSTER", "RESET"))
@@ -236,7 +236,7 @@ func TestRemovedNodeFoundsAnotherCluster(t *testing.T) {
 // The demotion can reach a blocked client before the search for those whose slot has moved.
 func TestDemotionRedirectsBlockedClients(t *testing.T) {
 	t.Parallel()
-	old, next := startShardPair(t)
+	old, next := startAsyncPair(t)
 	worker := old.dial()
 	old.blocks(worker, "BLPOP", "b", "0")
 	old.s.ks.Gate(func() {
@@ -250,7 +250,7 @@ func TestDemotionRedirectsBlockedClients(t *testing.T) {
 
 func TestForgottenReplicaServesTheSlotsThatItTakes(t *testing.T) {
 	t.Parallel()
-	primary, copied := startShardPair(t)
+	primary, copied := startAsyncPair(t)
 	primaryID := primary.s.bus.node.View().MyID()
 	require.Equal(t, "+OK", primary.do("CLUSTER", "FORGET", copied.s.bus.node.View().MyID()))
 	poll.Until(t, func() bool { return copied.s.bus.latest.Load().Autopilot().Forgotten })

@@ -332,7 +332,7 @@ func TestMemoryBeingFreedNeverCounts(t *testing.T) {
 // TestReplicaKeepsKeys: a replica leaves eviction to its primary, unless
 // replica-ignore-maxmemory says no.
 func TestReplicaKeepsKeys(t *testing.T) {
-	nodes := startCluster(t, 1, !haveLoops)
+	nodes := startCluster(t, 1, !haveLoops, "--cluster-durability", "async")
 	r := startNode(t, !haveLoops, "--port", freePort(t), "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--maxmemory-policy", "allkeys-lru")
 	c := r.dial()
 	require.NoError(t, testserver.StartReplication(r, nodes[0]))

@@ -113,7 +113,7 @@ func TestImportLogOutlivesASaveDuringTheImport(t *testing.T) {
 	require.Equal(t, "+OK", source.do("MIGRATE", "127.0.0.1", target.args[1], "b", "0", "60000"))
 	require.Equal(t, "+OK", source.do("SAVE"))
 	crashAndStart(t, source, target)
-	require.Equal(t, ":1", target.do("CLUSTER", "COUNTKEYSINSLOT", slotText("b")))
+	require.Equal(t, 1, target.s.ks.SlotSize(slots.Of([]byte("b"))))
 }
 
 func TestImportLogBeatsTheOlderFileOfAReplica(t *testing.T) {
@@ -189,7 +189,7 @@ func TestStartAfterAnImport(t *testing.T) {
 		_, target := crashed(t)
 		for range 2 {
 			target.start(t, "--appendonly", "yes")
-			require.Equal(t, ":1", target.do("CLUSTER", "COUNTKEYSINSLOT", slotText("b")))
+			require.Equal(t, 1, target.s.ks.SlotSize(slots.Of([]byte("b"))))
 			target.s.Close()
 		}
 		require.NoDirExists(t, target.importLog())
@@ -199,7 +199,7 @@ func TestStartAfterAnImport(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "copy")
 		require.NoError(t, os.CopyFS(dir, os.DirFS(target.dir())))
 		target.start(t, "--dir", dir)
-		require.Equal(t, ":1", target.do("CLUSTER", "COUNTKEYSINSLOT", slotText("b")))
+		require.Equal(t, 1, target.s.ks.SlotSize(slots.Of([]byte("b"))))
 	})
 }
 
@@ -302,7 +302,7 @@ func TestImportAfterAFullResynchronization(t *testing.T) {
 	source.eventually(t, ":"+target.args[1], "GET", "a")
 	migrateByKey(t, source, target, "b")
 	crashAndStart(t, target)
-	require.Equal(t, ":1", target.do("CLUSTER", "COUNTKEYSINSLOT", slotText("b")))
+	require.Equal(t, 1, target.s.ks.SlotSize(slots.Of([]byte("b"))))
 }
 
 // tightDisk has room for a new RDB file or for the import log, but not for both.

@@ -15,6 +15,11 @@ import (
 	"clusternode/slots"
 )
 
+// startSeizable starts two asynchronous shards. A synchronous one does not give up a slot that has keys.
+func startSeizable(t *testing.T, directives ...string) []*restartable {
+	return startTwoShards(t, 2, append(directives, asynchronous...)...)
+}
+
 // seize claims a slot without its keys. The node must have the greatest configEpoch.
 func (n *restartable) seize(t *testing.T, slot string) {
 	require.Equal(t, "+OK", n.do("CLUSTER", "SETSLOT", slot, "NODE", n.id()))
@@ -40,7 +45,7 @@ func (n *restartable) replicateUntilListed(t *testing.T, p *restartable) {
 func TestSeizedSlotsAreRetainedOnce(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	nodes := startTwoShards(t, 2)
+	nodes := startSeizable(t)
 	a, b := nodes[0], nodes[1]
 	a.eventually(t, "+OK", "SET", "{b}saved", "v")
 	a.do("SET", "c", "in slot 7365")
@@ -65,7 +70,7 @@ func TestKeysStayWhileTheyCannotBeRetained(t *testing.T) {
 	for _, remedy := range []string{"repair", "give up"} {
 		t.Run(remedy, func(t *testing.T) {
 			t.Parallel()
-			nodes := startTwoShards(t, 2, "--enable-protected-configs", "yes")
+			nodes := startSeizable(t, "--enable-protected-configs", "yes")
 			a, b := nodes[0], nodes[1]
 			a.eventually(t, "+OK", "SET", "b", "v")
 			a.failRetention(t)
@@ -102,7 +107,7 @@ func TestDrainedShardRetainsNothing(t *testing.T) {
 func TestEvidenceEndsWhenASlotReturns(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	nodes := startTwoShards(t, 2)
+	nodes := startSeizable(t)
 	a, b := nodes[0], nodes[1]
 	a.eventually(t, "+OK", "SET", "b", "v")
 	a.moveSlot(t, "3300", b)
@@ -121,7 +126,8 @@ func TestEvidenceEndsWhenASlotReturns(t *testing.T) {
 func TestReplicaOfAFailedPrimaryRetainsItsKeys(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	nodes := startTwoShards(t, 3, "--repl-diskless-load", "swapdb", "--enable-protected-configs", "yes")
+	nodes := startTwoShards(t, 3, "--repl-diskless-load", "swapdb", "--enable-protected-configs", "yes",
+		"--cluster-durability", "async")
 	a, b, r := nodes[0], nodes[1], nodes[2]
 	r.replicateUntilListed(t, a)
 	b.eventually(t, "+OK", "MSET", "{a}1", "v", "{a}2", "v", "{a}3", "v")
@@ -138,7 +144,7 @@ func TestReplicaOfAFailedPrimaryRetainsItsKeys(t *testing.T) {
 // The test counts the goroutines of the process, so it is not parallel.
 func TestFurtherLossesShareOneRetry(t *testing.T) {
 	testrun.Tier2(t)
-	nodes := startTwoShards(t, 2, "--enable-protected-configs", "yes")
+	nodes := startSeizable(t, "--enable-protected-configs", "yes")
 	a, b := nodes[0], nodes[1]
 	a.eventually(t, "+OK", "SET", "b", "v")
 	a.failRetention(t)
@@ -199,7 +205,7 @@ func TestEvidenceDoesNotCoverARestoredFile(t *testing.T) {
 func TestImportFailsWhileEarlierKeysCannotBeRetained(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	nodes := startTwoShards(t, 2, "--enable-protected-configs", "yes")
+	nodes := startSeizable(t, "--enable-protected-configs", "yes")
 	a, b := nodes[0], nodes[1]
 	a.eventually(t, "+OK", "MSET", "{b}1", "old", "{b}2", "old")
 	a.failRetention(t)

@@ -45,8 +45,18 @@ func startShardPair(t *testing.T, directives ...string) (primary, replica *resta
 	form(t, testserver.Shards(1), primary, replica)
 	require.NoError(t, testserver.StartReplication(replica, primary))
 	poll.Contains(t, replica.s.bus.node.View().MyID(), func() string { return primary.do("CLUSTER", "SLOTS") }, "the primary lists its replica")
+	poll.Until(t, func() bool {
+		p, r := primary.s.bus.node.View().Durability(), replica.s.bus.node.View().Durability()
+		return p.Async() || r.Member && p.WaitsFor == ""
+	}, "the replica is in sync")
 	return primary, replica
 }
+
+func startAsyncPair(t *testing.T, directives ...string) (primary, replica *restartable) {
+	return startShardPair(t, slices.Concat(asynchronous, directives)...)
+}
+
+var asynchronous = []string{"--cluster-durability", "async"}
 
 // expireAll runs a cycle of active expiration as if all TTLs of up to an hour had passed.
 func (n *testNode) expireAll() { n.s.ks.ExpireNow(time.Now().Add(time.Hour).UnixMilli()) }
@@ -68,7 +78,7 @@ func TestRecoveryKeepsNewerReplica(t *testing.T) {
 	for _, appendOnly := range []string{"no", "yes"} {
 		t.Run("appendonly="+appendOnly, func(t *testing.T) {
 			t.Parallel()
-			p, r := startShardPair(t, "--appendonly", appendOnly, "--cluster-allow-reads-when-down", "yes")
+			p, r := startAsyncPair(t, "--appendonly", appendOnly, "--cluster-allow-reads-when-down", "yes")
 			require.Equal(t, "+OK", p.do("DEBUG", "SET-ACTIVE-EXPIRE", "0"))
 			require.Equal(t, "+OK", p.do("SET", "short", "x", "PX", "100"))
 			require.Equal(t, ":2", p.do("HSET", "hash", "short", "x", "long", "y"))
@@ -107,7 +117,7 @@ func TestRecoveryKeepsNewerReplica(t *testing.T) {
 func TestRecoveryPostponesDeletions(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	p, r := startShardPair(t, "--repl-ping-replica-period", "3600")
+	p, r := startAsyncPair(t, "--repl-ping-replica-period", "3600")
 	require.Equal(t, "+OK", p.do("DEBUG", "SET-ACTIVE-EXPIRE", "0"))
 	require.Equal(t, "+OK", p.do("SET", "short", "x", "PX", "100"))
 	require.Equal(t, "+OK", p.do("SET", "unowned", "x"))
@@ -130,7 +140,7 @@ func TestRecoveryPostponesDeletions(t *testing.T) {
 func TestRewrittenAOFKeepsPosition(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	p, r := startShardPair(t, "--appendonly", "yes", "--repl-ping-replica-period", "3600")
+	p, r := startAsyncPair(t, "--appendonly", "yes", "--repl-ping-replica-period", "3600")
 	require.Equal(t, "+OK", p.do("SET", "k", "v"))
 	want := p.s.clusterData()
 	defer prolongRecovery(t, r)()
@@ -156,7 +166,7 @@ func TestRewrittenAOFKeepsPosition(t *testing.T) {
 func TestFailedHandshakesDoNotRenewData(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	p, r := startShardPair(t)
+	p, r := startAsyncPair(t)
 	require.Equal(t, "+OK", p.do("CONFIG", "SET", "requirepass", "changed"))
 	require.Equal(t, ":1", p.do("CLIENT", "KILL", "TYPE", "replica"))
 	poll.Until(t, func() bool { return !r.s.repl.link.Up() }, "the link is down")
@@ -167,7 +177,7 @@ func TestFailedHandshakesDoNotRenewData(t *testing.T) {
 
 func TestRestartedReplicaIsAsOldAsItsFile(t *testing.T) {
 	t.Parallel()
-	p, r := startShardPair(t)
+	p, r := startAsyncPair(t)
 	require.Equal(t, "+OK", r.do("SAVE"))
 	r.s.Close()
 	p.s.Close()
@@ -181,13 +191,22 @@ func TestRestartedReplicaIsAsOldAsItsFile(t *testing.T) {
 func TestRestoreByReplacingTheDump(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
+	for _, mode := range []string{"auto", "async"} {
+		t.Run(mode, func(t *testing.T) { restoreByReplacingTheDump(t, mode) })
+	}
+}
+
+func restoreByReplacingTheDump(t *testing.T, mode string) {
+	t.Parallel()
 	source := startNode(t, false, "--dir", t.TempDir())
 	require.Equal(t, "+OK", source.dial().do("SET", "restored", "v"))
 	require.Equal(t, "+OK", source.dial().do("SAVE"))
-	p, r := startShardPair(t)
+	p, r := startShardPair(t, "--cluster-durability", mode)
 	require.Equal(t, "+OK", p.do("SET", "replaced", "v"))
 	require.Equal(t, ":1", p.do("WAIT", "1", "0"))
-	require.Equal(t, "+OK", r.do("SAVE"))
+	if mode == "async" { // the file of an in-sync replica would win, as it has acknowledged writes
+		require.Equal(t, "+OK", r.do("SAVE"))
+	}
 	r.s.Close()
 	p.s.Close()
 	require.NoError(t, os.Rename(source.s.cfg.Path("dbfilename"), p.s.cfg.Path("dbfilename")))
@@ -215,7 +234,7 @@ func TestFailoverDuringTheLoad(t *testing.T) {
 	for _, appendOnly := range []string{"no", "yes"} {
 		t.Run("appendonly="+appendOnly, func(t *testing.T) {
 			t.Parallel()
-			p, r := startShardPair(t, "--appendonly", appendOnly, "--cluster-databases", "2")
+			p, r := startAsyncPair(t, "--appendonly", appendOnly, "--cluster-databases", "2")
 			require.Equal(t, "+OK", p.do("SELECT", "1"))
 			require.Equal(t, "+OK", p.do("SET", "base", "v"))
 			require.Contains(t, p.do("BGREWRITEAOF"), "+Background")
@@ -255,7 +274,7 @@ func TestFailoverDuringTheLoadRetainsNothing(t *testing.T) {
 		t.Skip("the lock has no identity without a boot ID")
 	}
 	t.Parallel()
-	p, r := startShardPair(t, "--repl-backlog-size", "16kb")
+	p, r := startAsyncPair(t, "--repl-backlog-size", "16kb")
 	require.Equal(t, "+OK", p.do("SET", "base", "v"))
 	require.Equal(t, ":1", p.do("WAIT", "1", "0"))
 	require.Equal(t, "+OK", p.do("SAVE"))
@@ -281,7 +300,7 @@ func TestFailoverDuringTheLoadRetainsNothing(t *testing.T) {
 
 func TestEvictionsOfAReplicaReachTheCluster(t *testing.T) {
 	t.Parallel()
-	p, r := startShardPair(t, "--replica-ignore-maxmemory", "no", "--maxmemory-policy", "allkeys-random")
+	p, r := startAsyncPair(t, "--replica-ignore-maxmemory", "no", "--maxmemory-policy", "allkeys-random")
 	require.Equal(t, "+OK", p.do("SET", "k", "v"))
 	require.Equal(t, ":1", p.do("WAIT", "1", "0"))
 	require.False(t, r.s.clusterData().Differs)

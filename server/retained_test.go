@@ -111,7 +111,7 @@ func TestResynchronizationRetainsUnsavedWrites(t *testing.T) {
 func TestPromotionDoesNotWaitForRetention(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	nodes := startTwoShards(t, 3, "--repl-diskless-load", "swapdb")
+	nodes := startTwoShards(t, 3, "--repl-diskless-load", "swapdb", "--cluster-durability", "async")
 	a, b, r := nodes[0], nodes[1], nodes[2]
 	r.replicateUntilListed(t, a)
 	a.s.Close()

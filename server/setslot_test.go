@@ -18,6 +18,12 @@ func TestSlotComesBackAtOnce(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
 	onBothClusters(t, func(t *testing.T, nodes []*testNode) {
+		for _, n := range nodes { // a synchronous shard does not give up a slot that has keys
+			require.Equal(t, "+OK", n.dial().do("CONFIG", "SET", "cluster-durability", "async"))
+		}
+		for _, n := range nodes {
+			poll.Until(t, func() bool { return n.s.bus.node.View().Durability().Async() })
+		}
 		slot := slots.Of([]byte("k"))
 		number, owner := strconv.Itoa(int(slot)), int(slot)*3/slots.Count
 		from, to := nodes[owner], nodes[(owner+1)%3]

@@ -222,7 +222,7 @@ func TestStalledPrimaryLosesItsSlots(t *testing.T) {
 			replica := startNode(t, false, "--port", port, "--bind", "127.0.0.1", "--cluster-enabled", "yes", "--cluster-node-timeout", "3000")
 			p, r := nodes[0].dial(), replica.dial()
 			require.Equal(t, "+OK", p.do("CONFIG", "SET", "repl-diskless-sync-delay", "0"))
-			require.NoError(t, testserver.StartReplication(replica, nodes[0]))
+			require.NoError(t, testserver.Replicate(replica, nodes[0]))
 			for _, n := range nodes {
 				n.dial().awaitNodesText("slave")
 			}

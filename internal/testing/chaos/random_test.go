@@ -3,6 +3,7 @@
 package chaos
 
 import (
+	"cmp"
 	"os"
 	"strconv"
 	"testing"
@@ -44,12 +45,28 @@ func chaosTime(t *testing.T, otherwise time.Duration) time.Duration {
 }
 
 // TestRandom plays scenes in the order of $SEED for $CHAOSTIME. Each has a load of its own, so that what is broken has one cause.
-// With DURABILITY=sync or DURABILITY=async, the clients are plain. The second only counts what goes wrong.
+// The cluster has the default mode, and its clients trust every reply. With DURABILITY=async, they only count what goes
+// wrong. DURABILITY=wait is asynchronous too, but the clients use WAIT. That is the default for other servers.
 func TestRandom(t *testing.T) {
 	testrun.Tier3(t)
-	mode := os.Getenv("DURABILITY")
-	require.Contains(t, []string{"", "sync", "async"}, mode, "DURABILITY")
-	playRandom(t, mode, chaosTime(t, 20*time.Second))
+	playRandom(t, randomMode(t), chaosTime(t, 20*time.Second))
+}
+
+// randomMode is $DURABILITY, or the default mode of the server.
+func randomMode(t *testing.T) string {
+	mode := "wait"
+	if server(t).Name == ours {
+		mode = "sync"
+	}
+	mode = cmp.Or(os.Getenv("DURABILITY"), mode)
+	require.Contains(t, []string{"sync", "async", "wait"}, mode, "DURABILITY")
+	return mode
+}
+
+// TestAsynchronous keeps every write that WAIT has confirmed.
+func TestAsynchronous(t *testing.T) {
+	testrun.Tier3(t)
+	playRandom(t, "wait", chaosTime(t, 20*time.Second))
 }
 
 // TestSynchronous also covers io_uring, where the kernel allows it.
@@ -58,7 +75,7 @@ func TestSynchronous(t *testing.T) { playRandom(t, "sync", 12*time.Second, "--io
 // TestCompressed plays the scenes with data that fits only when it is compressed.
 func TestCompressed(t *testing.T) {
 	testrun.Tier3(t)
-	seed, synchronous := fromEnv(t, "SEED", 72), os.Getenv("DURABILITY") == "sync"
+	seed, synchronous := fromEnv(t, "SEED", 72), randomMode(t) == "sync"
 	t.Logf("SEED=%d", seed)
 	c := Start(t, Plan{
 		Server: server(t), Primaries: 3, Replicas: 1, Timeout: time.Second, Apart: true, Compression: true,
@@ -72,7 +89,7 @@ func playRandom(t *testing.T, mode string, length time.Duration, args ...string)
 	t.Logf("SEED=%d", seed)
 	c := Start(t, Plan{
 		Server: server(t), Primaries: 3, Replicas: int(fromEnv(t, "REPLICAS", 1+seed%2)), Timeout: time.Second, Apart: true, Eviction: true,
-		Args: append(args, "--appendonly", "yes"), Synchronous: mode == "sync", Plain: mode != "",
+		Args: append(args, "--appendonly", "yes"), Synchronous: mode == "sync", Plain: mode != "wait",
 	})
 	c.playScript(NewScript(seed), length)
 }

@@ -5,6 +5,7 @@ package chaos
 import (
 	"math/rand/v2"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -22,7 +23,7 @@ func TestRestarts(t *testing.T) {
 		kinds = []string{only}
 	}
 	for _, mode := range []string{"sync", "async"} {
-		if only := os.Getenv("DURABILITY"); only != "" && only != mode {
+		if only := strings.Replace(os.Getenv("DURABILITY"), "wait", "async", 1); only != "" && only != mode {
 			continue
 		}
 		t.Run(mode, func(t *testing.T) {

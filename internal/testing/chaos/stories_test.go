@@ -30,7 +30,15 @@ func server(t *testing.T) testserver.Binary {
 
 // small is three primaries with a replica each, on hosts of their own.
 func small(t *testing.T, bin testserver.Binary, args ...string) *Cluster {
-	return Start(t, Plan{Server: bin, Primaries: 3, Replicas: 1, Timeout: time.Second, Apart: true, Args: args})
+	return Start(t, smallPlan(bin, args...))
+}
+
+// smallPlan has the server's default mode. In ours, clients need no WAIT.
+func smallPlan(bin testserver.Binary, args ...string) Plan {
+	return Plan{
+		Server: bin, Primaries: 3, Replicas: 1, Timeout: time.Second, Apart: true, Args: args,
+		Synchronous: bin.Name == ours, Plain: bin.Name == ours,
+	}
 }
 
 // TestPrimaryCrashes: its replica takes over; it comes back as a replica, with its data or without.
@@ -97,7 +105,9 @@ func TestPrimaryBlackout(t *testing.T) {
 // TestPrimaryWantsItsPlaceBack: it took much that reached nobody, so its offset is greater than its successor's. It is told to take over
 // before it has that one's data.
 func TestPrimaryWantsItsPlaceBack(t *testing.T) {
-	c := small(t, server(t), "--appendonly", "yes", "--appendfsync", "always")
+	plan := smallPlan(server(t), "--appendonly", "yes", "--appendfsync", "always")
+	plan.Synchronous, plan.Plain = false, false
+	c := Start(t, plan)
 	s := c.Shards[0]
 	old, next, key := s.Primary(), s.Replica(), s.key("value")
 	next.Do("CONFIG", "SET", "repl-diskless-sync-delay", "3")

@@ -52,6 +52,7 @@ func rollingUpgrade(t *testing.T, synchronous bool) {
 	u.migrateBothWays(a, c)
 	u.crash(a) // an old and a new voter elect an old node
 
+	require.Equal(t, "none", info(t, a.primary, "cluster_stored_durability"), "a node of the last release remains")
 	u.restart(a.replica, oldBin) // a rollback
 	u.restart(a.replica, newBin)
 	u.restart(c.replica, newBin)
@@ -59,6 +60,13 @@ func rollingUpgrade(t *testing.T, synchronous bool) {
 		s.swap() // SIGTERM makes a primary fail over
 		u.restart(s.replica, newBin)
 	}
+
+	// The cluster becomes synchronous at the end of the upgrade. A node can still go back.
+	u.synchronous = true
+	u.check()
+	u.restart(c.replica, oldBin)
+	u.restart(c.replica, newBin)
+	require.Equal(t, "sync", info(t, c.replica, "cluster_stored_durability"))
 
 	for _, w := range u.writers {
 		w.stop()

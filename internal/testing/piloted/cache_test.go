@@ -15,7 +15,9 @@ import (
 // Both replicas, and so two of the three voters, return empty. The primary keeps its keys and the shared users.
 func TestCacheReplacesLostVoters(t *testing.T) {
 	t.Parallel()
-	g := newGroup(t, oneShard+"--cluster-accept-data-loss yes --cluster-secret sesame --cluster-shared-users yes").add(3)
+	const cache = "--maxmemory 1gb --maxmemory-policy allkeys-lru "
+	g := newGroup(t, oneShard+cache+
+		"--cluster-accept-data-loss yes --cluster-secret sesame --cluster-shared-users yes").add(3)
 	settle(t, 1, g.nodes...)
 	g.nodes[0].fill()
 	primary := g.withRole("master")

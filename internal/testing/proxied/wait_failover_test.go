@@ -171,7 +171,7 @@ func TestWaitAfterRandomFailovers(t *testing.T) {
 	testrun.Tier2(t)
 	seed := rand.Uint64()
 	t.Log("seed", seed)
-	random, s := rand.New(rand.NewPCG(seed, 0)), formShard(t)
+	random, s := rand.New(rand.NewPCG(seed, 0)), formShard(t, "--cluster-durability", "async")
 	written, serial := map[*conn][]string{}, 0
 	write := func() {
 		written[s.cluster[2*random.IntN(2)].client(0)] = nil

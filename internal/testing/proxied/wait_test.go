@@ -16,7 +16,7 @@ import (
 
 func TestWaitNeverConfirmsALostWrite(t *testing.T) {
 	t.Parallel()
-	nodes := form(t, 5, "--appendonly", "yes")
+	nodes := form(t, 5, "--appendonly", "yes", "--cluster-durability", "async")
 	nodes[3].replicate(nodes[1])
 	nodes[4].replicate(nodes[0])
 	client := func() *conn { return nodes[0].client(0) }
@@ -105,7 +105,7 @@ func TestWaitFollowsAMigratedSlot(t *testing.T) {
 
 func TestWaitNoticesASlotThatMovedWithoutItsKeys(t *testing.T) {
 	t.Parallel()
-	nodes := form(t, 5, "--enable-protected-configs", "yes")
+	nodes := form(t, 5, "--enable-protected-configs", "yes", "--cluster-durability", "async")
 	nodes[3].replicate(nodes[1])
 	nodes[4].replicate(nodes[0])
 	seize := func(key string, from *node) {

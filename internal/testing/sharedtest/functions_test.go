@@ -159,8 +159,8 @@ func TestLaterNodeAndFailover(t *testing.T) {
 
 func TestPromotedReplicaKeepsNewerLibraries(t *testing.T) {
 	t.Parallel()
-	nodes := form(t, "", "", "")
-	a, replica := nodes[0], start(t, sharable+"--enable-debug-command yes")
+	nodes := form(t, "--cluster-durability async", "", "") // a synchronous primary would refuse FUNCTION LIST meanwhile
+	a, replica := nodes[0], start(t, sharable+"--enable-debug-command yes --cluster-durability async")
 	a.do("CLUSTER DELSLOTSRANGE 0 16383") // without slots, no lease holds the new primary back
 	change(nodes, 0, shareFunctions)
 	a.meet(replica)

@@ -1,6 +1,7 @@
 package testserver
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -138,12 +139,25 @@ func Unassign[N Node](first, last string, nodes ...N) error {
 	return nil
 }
 
-// Replicate is StartReplication, and then waits until the replication link is up.
+// Replicate is StartReplication, and then waits until the replication link is up. In a synchronous shard, it also
+// waits until the replica is in the in-sync set, unless it may be a standby.
 func Replicate(replica, primary Node) error {
 	if err := StartReplication(replica, primary); err != nil {
 		return err
 	}
-	return poll.Wait(func() error { return reports(replica, "master_link_status:up", "INFO", "replication") })
+	return poll.Wait(func() error {
+		if err := reports(replica, "master_link_status:up", "INFO", "replication"); err != nil {
+			return err
+		}
+		info, err := ask(replica, "INFO", "replication")
+		if err != nil || !strings.Contains(info, "in_sync_member:0") {
+			return err
+		}
+		if info, err = ask(replica, "INFO", "cluster"); err != nil || strings.Contains(info, "cluster_region") {
+			return err
+		}
+		return errors.New("the replica is not in the in-sync set")
+	})
 }
 
 // StartReplication makes a node a replica of primary. A node that is not a member yet joins the cluster first.
