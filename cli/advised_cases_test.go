@@ -226,7 +226,7 @@ var adviceCases = []adviceCase{
 	{"lost in-sync voter of a restarted primary", []string{"$0 CLUSTER ACCEPTLOSS *"}, func(p *patient) {
 		p.form(2, 1, fixedVoters+synchronous+" --appendonly yes")
 		p.do(0, "CONFIG SET cluster-min-in-sync-replicas 1") // Until the restart, the replica stays in the set.
-		p.crash(2, 0)
+		p.cutPower(2, 0)
 		require.NoError(p.t, p.nodes[0].Restart())
 		p.follow("durability")
 		p.requireKeys()
@@ -239,7 +239,7 @@ var adviceCases = []adviceCase{
 		p.await(4, "INFO replication", "in_sync_member:1")
 		p.must("voters $0 remove $4")
 		p.do(1, "CONFIG SET cluster-min-in-sync-replicas 1")
-		p.crash(4, 1)
+		p.cutPower(4, 1)
 		require.NoError(p.t, p.nodes[1].Restart())
 		p.advice("durability")
 		require.Contains(p.t, p.must("failover $3 --takeover"), "Other shards")
@@ -432,4 +432,12 @@ var adviceCases = []adviceCase{
 			p.check(func(r checkResult) bool { return len(r.Problems) == 0 })
 		}
 	}},
+}
+
+// cutPower is crash for machines that restart, which voids the proofs with their boot IDs.
+func (p *patient) cutPower(nodes ...int) {
+	p.crash(nodes...)
+	for _, i := range nodes {
+		require.NoError(p.t, os.RemoveAll(filepath.Join(p.nodes[i].Dir, "nodes.conf.proof")))
+	}
 }

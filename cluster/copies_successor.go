@@ -85,7 +85,7 @@ func (m *Machine) electionOrder(p *node) successor.Decision {
 	for _, n := range m.order {
 		if n.rec.Primary == p.id && n.reachable() {
 			facts := m.copies().facts(n)
-			facts.Complete = shard.Synchronous && m.sync.mayReplace(n.incarnation(), p)
+			facts.Complete = shard.Synchronous && m.sync.mayElect(n, p)
 			shard.Copies = append(shard.Copies, facts)
 		}
 	}
@@ -121,6 +121,7 @@ func (m *Machine) restartedShard(own recency.Copy) successor.Shard {
 	b, set := &m.recovery, &m.self.rec.sync
 	self := m.copies().facts(m.self)
 	self.Primary, self.Data, self.Proven = true, own, m.self.proven(m.self)
+	self.Conclusive = m.self.provenConclusively(m.self)
 	if m.data.Loading {
 		self.Impairment = successor.Loading
 	}
@@ -178,6 +179,7 @@ func (m *Machine) replicaAtRestart(n *node, own recency.Copy, member bool) succe
 		return facts
 	}
 	facts.Complete, facts.Proven = set.members.has(n.incarnation()) || unannounced, n.proven(m.self)
+	facts.Conclusive = n.provenConclusively(m.self)
 	if facts.Complete && facts.Data.Empty {
 		facts.Defect = successor.Missing
 	}

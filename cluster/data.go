@@ -27,6 +27,8 @@ type Data struct {
 	Unsaved bool
 	// Proof lists the earlier incarnations whose acknowledged writes were all in the files that this process loaded.
 	Proof commit.Proof
+	// ConclusiveProof is like Proof, but cannot come from a disk snapshot that lacks such writes.
+	ConclusiveProof commit.Proof
 	// Loading: the data is not there yet.
 	Loading bool
 	// File is an upper bound of the data that a restarted node is loading. It is the zero value if that is unknown.

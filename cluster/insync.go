@@ -357,6 +357,7 @@ func (is *inSyncSet) propose(members []incarnation) {
 	former := slices.DeleteFunc(slices.Concat(s.members.all(), s.former.all()), func(i incarnation) bool {
 		return i.id == is.self.id || slices.Contains(members, i)
 	})
+	s.hadReplica = len(members) > 0 && (s.hadReplica || len(former) > 0 || len(members) > 1)
 	s.counter, s.members, s.former, s.pending = s.counter+1, listOf(members), listOf(former[:min(len(former), maxInSync)]), true
 	is.joining = slices.DeleteFunc(is.joining, func(i incarnation) bool { return slices.Contains(members, i) })
 	is.seq, is.probe, is.due = is.own.seq+1, true, 0

@@ -28,13 +28,19 @@ func (is *inSyncSet) mayReplace(candidate incarnation, p *node) bool {
 	return !p.rec.sync.on() || p.rec.sync.members.has(candidate) || is.ignoreMembership
 }
 
-// electable is mayReplace for this node, which also knows the state of its data.
+// mayElect is mayReplace, but also accepts a member that has restarted with a conclusive proof.
+func (is *inSyncSet) mayElect(n, p *node) bool {
+	proven := n != p && p.rec.sync.members.hasID(n.id) && n.provenConclusively(p)
+	return proven || is.mayReplace(n.incarnation(), p)
+}
+
+// electable is mayElect for this node, which also knows the state of its data.
 func (is *inSyncSet) electable(p *node) bool {
 	if is.self.rolledBack() {
 		return false
 	}
 	holdsData := p == is.self || is.data.Synced && !is.data.Diverged && !is.dataset.foreign
-	return !p.rec.sync.on() || holdsData && is.mayReplace(is.incarnation(), p)
+	return !p.rec.sync.on() || holdsData && is.mayElect(is.self, p)
 }
 
 // allowsReceipts reports whether this node may acknowledge writes before it has applied them. A candidate may not,
@@ -48,6 +54,7 @@ func (is *inSyncSet) allowsReceipts() bool {
 func (is *inSyncSet) inheritSet(p *node, epoch uint64) {
 	is.self.rec.sync.forgetSet()
 	if p.rec.sync.on() {
+		is.self.rec.sync.hadReplica = true
 		is.self.rec.sync.members = p.rec.sync.members // those that the first version drops become former members
 		is.beginTerm(epoch, p.rec.sync.members.all())
 	}

@@ -67,6 +67,8 @@ type syncRecord struct {
 	wanted    bool // the directive is sync, or it is auto and that is the stored mode
 	leaving   bool // this replica asks to be removed from its primary's set
 
+	hadReplica bool // a set of this primary, or the one that it took over, has had a replica
+
 	term    uint64     // the epoch of the election that made this node the primary
 	counter uint64     // the version of members; 0: the node never had a set
 	members memberList // the in-sync set, the primary included; empty: the shard is asynchronous
@@ -78,6 +80,9 @@ func (s *syncRecord) on() bool { return s.members != "" }
 
 // binds reports whether the shard is synchronous, or may be for some voters.
 func (s *syncRecord) binds() bool { return s.on() || s.pending }
+
+// lostReplicas reports whether the set has had a replica, and has none now.
+func (s *syncRecord) lostReplicas() bool { return s.hadReplica && len(s.members) == memberBytes }
 
 func (s *syncRecord) sameVersion(o *syncRecord) bool {
 	return s.term == o.term && s.counter == o.counter
@@ -109,6 +114,8 @@ const (
 
 	// The two bits above those flags hold the directive. Release 0.6.0 ignores them, and syncCache.
 	syncDirectiveShift = 4
+
+	syncHadReplica byte = 1 << 6 // that release ignores it too
 )
 
 // encode returns the value of tagSync, or nil if there is nothing to announce:
@@ -120,6 +127,7 @@ func (s *syncRecord) encode() []byte {
 	}
 	b := []byte{byte(s.directive) << syncDirectiveShift}
 	flags := map[byte]bool{syncWanted: s.wanted, syncLeaving: s.leaving, syncPending: s.pending, syncCache: s.cache}
+	flags[syncHadReplica] = s.hadReplica
 	for flag, set := range flags {
 		if set {
 			b[0] |= flag
@@ -137,7 +145,8 @@ func (r *reader) syncRecord() syncRecord {
 	return syncRecord{
 		directive: Mode(flags >> syncDirectiveShift & 3), cache: flags&syncCache != 0,
 		wanted: flags&syncWanted != 0, leaving: flags&syncLeaving != 0, pending: flags&syncPending != 0,
-		term: r.uvarint(maxEpoch), counter: r.uvarint(maxCount), members: r.memberList(), former: r.memberList(),
+		hadReplica: flags&syncHadReplica != 0,
+		term:       r.uvarint(maxEpoch), counter: r.uvarint(maxCount), members: r.memberList(), former: r.memberList(),
 	}
 }
 

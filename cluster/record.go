@@ -43,6 +43,8 @@ type Record struct {
 	proof commit.Proof // see insync_proof.go; it is not saved
 	loads Position     // Data.File of a replica that is loading; it is not saved
 
+	conclusiveProof commit.Proof // like proof
+
 	clients   ClientEndpoints
 	addresses addressList // see locate.go; it is not saved
 	lineage   lineageRecord
@@ -146,6 +148,7 @@ const (
 	tagAddresses
 	tagClients
 	tagMode
+	tagConclusiveProof
 )
 
 // Append encodes the record:
@@ -251,6 +254,7 @@ func (r *Record) Append(b []byte) []byte {
 	field(tagAddresses, []byte(r.addresses))
 	field(tagClients, r.clients.encode())
 	field(tagMode, r.mode.encode())
+	field(tagConclusiveProof, []byte(r.conclusiveProof))
 	return b
 }
 
@@ -424,6 +428,10 @@ func (r *Record) setField(tag byte, value []byte) bool {
 	case tagProof:
 		proof, ok := commit.ParseProof(value)
 		r.proof = proof
+		return ok
+	case tagConclusiveProof:
+		proof, ok := commit.ParseProof(value)
+		r.conclusiveProof = proof
 		return ok
 	case tagLineage:
 		var ok bool

@@ -28,6 +28,7 @@ type simFiles struct {
 	writtenAt   time.Duration // when log was last updated
 	baseAt      time.Duration // after a full resynchronization, the AOF has the old data until then
 	proof       simProof
+	conclusive  simProof // see sim_conclusive_test.go
 }
 
 // unsaved reports whether the node has an AOF without a base for its data. The files may be nil.

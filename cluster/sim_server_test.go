@@ -47,8 +47,10 @@ type simServer struct {
 	promotions  uint64
 	guarded     [simKeys]bool
 
-	proof commit.Proof // Data.Proof
-	acked int          // how much of log it has acknowledged, to its primary or to clients
+	proof      commit.Proof // Data.Proof
+	conclusive commit.Proof // Data.ConclusiveProof
+	promised   int          // like acked, but with receipts
+	acked      int          // how much of log it has acknowledged, to its primary or to clients
 }
 
 // simEntry is one command of a stream.
@@ -105,6 +107,7 @@ func (s *sim) dataOf(v *simServer) Data {
 		return Data{Loading: true, History: math.MaxUint32, Next: math.MaxUint32, File: Position{v.lastHistory(), v.end()}}
 	}
 	d := Data{Offset: v.end(), History: v.lastHistory(), Next: v.id, Unsaved: s.unsaved(v.n), Proof: v.proof}
+	d.ConclusiveProof = v.conclusive
 	if v.follows != "" {
 		d.Loading = v.onlyOnDisk || v.link != nil && v.link.loadedAt != 0
 		d.Synced, d.FromPrimary = v.synced, v.link != nil && !d.Loading && v.follows == v.n.view.MyPrimaryID()
@@ -137,6 +140,7 @@ func (s *sim) startServer(n *simNode) {
 		v.load(n.files.log)
 		n.files.baseAt = 0
 		v.proof, v.acked = n.files.loadProof(), len(v.log)
+		v.conclusive = n.files.takeConclusiveProof()
 	} else if n.server != nil && n.disk != nil {
 		v.load(n.server.log)
 	}
@@ -296,7 +300,7 @@ func (s *sim) receive(v *simServer, l *simLink) {
 	if v.diverged {
 		return
 	}
-	v.acked = len(v.log)
+	v.acked, v.promised = len(v.log), len(v.log)+len(v.queue)
 	applied, offset := v.end(), v.end()+int64(len(v.queue))
 	s.after(s.delay()/4, func() {
 		if p := l.to.n; p.m != nil && p.server == l.to && !s.apart(v.n, p) && s.now >= p.paused && l.acks.Receipt(applied, offset) {

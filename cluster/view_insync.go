@@ -15,6 +15,8 @@ type Durability struct {
 	// Receipts reports whether this replica may acknowledge writes before it has applied them. After publishing a view
 	// that ends this, call SetData before the next message is handled.
 	Receipts bool
+	// LastCopy reports whether this primary has had in-sync replicas, and is about to commit writes without any.
+	LastCopy bool
 	// WaitsFor is what keeps a primary from serving or from changing its mode, or "".
 	WaitsFor string
 	// Name identifies this run of the node in the replication handshake.
@@ -41,6 +43,7 @@ func (is *inSyncSet) viewDurability(v *View) {
 	d := Durability{Mode: "async", Member: s.members.has(is.incarnation()), Name: is.incarnation().name()}
 	if is.self.primary() {
 		primary, d.WaitsFor = is.self.id, is.waitsFor
+		d.LastCopy = s.lostReplicas()
 	}
 	switch {
 	case s.on() && (!is.self.primary() || is.promised || is.rule.Unconfirmed):

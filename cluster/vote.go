@@ -152,7 +152,7 @@ func (m *Machine) refusal(from, p *node, a *ask) (why string, final bool) {
 		return "it is a standby", false
 	case m.migration.abstains(from):
 		return "a slot migration that changes the voting masters is undecided", false
-	case !m.sync.mayReplace(from.incarnation(), p):
+	case !m.sync.mayElect(from, p):
 		return "it is not in the in-sync set", false
 	case a.forced && a.of.boot.Less(p.rec.Version.Boot): // the primary has forgotten that it paused writes
 		return "its master has restarted", false

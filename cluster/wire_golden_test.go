@@ -74,6 +74,8 @@ func TestGoldenRecords(t *testing.T) {
 	check("shares", Record{shares: true})
 	check("region", Record{region: goldenRegionRecord})
 	check("proof", Record{proof: commit.Proof("").With(goldenA + ".1.2").With(goldenA + ".2.3")})
+	check("conclusive-proof", Record{conclusiveProof: commit.Proof("").With(goldenA + ".1.2")})
+	check("had-replica", Record{sync: syncRecord{hadReplica: true, counter: 7}})
 	check("loads", Record{loads: Position{0x01020304, 300}})
 	check("addresses", Record{Host: "192.0.2.1", addresses: "192.0.2.1,2001:db8::1"})
 	check("clients", Record{clients: ClientEndpoints{"192.0.2.1", "2001:db8::1", 300, 301}})

@@ -162,6 +162,10 @@ func (v Var) Load() int64 { return v.c.num.Load() }
 // True reads a yes/no directive.
 func (v Var) True() bool { return v.c.num.Load() != 0 }
 
+// Given reports whether the configuration or the cluster names the directive. See Directive.choosesByDefault for
+// CONFIG SET.
+func (v Var) Given() bool { return v.c.named.Load() || v.c.shared.Load() }
+
 // Var returns a handle on a number, yes/no or enum directive. Unsigned sizes
 // come as their 64 bits.
 func (c *Config) Var(name string) Var { return Var{&c.cells[c.use(name, UseVar).index]} }

@@ -14,3 +14,7 @@ func (c *Config) isUnset(d *Directive) bool {
 
 // endsDefaultPersistence reports whether a line of the directive does so even if it has the default value.
 func (d *Directive) endsDefaultPersistence() bool { return d.Name == "save" || d.Name == "appendonly" }
+
+// choosesByDefault reports whether the node may use another value than the default for as long as the directive is not
+// given. CONFIG SET gives it even with the default, and CONFIG REWRITE then writes it.
+func (d *Directive) choosesByDefault() bool { return d.Name == "appendfsync" }

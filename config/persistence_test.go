@@ -49,3 +49,19 @@ func TestDefaultPersistence(t *testing.T) {
 	require.Empty(t, c.Override(nil, nil))
 	require.True(t, c.DefaultPersistence())
 }
+
+func TestAppendfsyncIsGivenEvenWithItsDefault(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "redis.conf")
+	require.NoError(t, os.WriteFile(path, []byte("port 1\n"), 0o600))
+	c := New()
+	_, err := c.Load([]string{path}, nil)
+	require.NoError(t, err)
+	for _, given := range []bool{false, true} {
+		require.Equal(t, given, c.Var("appendfsync").Given())
+		require.NoError(t, c.Rewrite())
+		next, err := c.Reread()
+		require.NoError(t, err)
+		require.Equal(t, given, next.Var("appendfsync").Given())
+		require.NoError(t, set(c, "appendfsync", "everysec"))
+	}
+}

@@ -78,8 +78,11 @@ func (c *Config) rewritten(old string) string {
 			p.dropBeforeInclude(d)
 		}
 		lines := d.codec.lines(d.Name, v, d.def)
-		if d.endsDefaultPersistence() && !c.cells[d.index].named.Load() && v.equal(d.def) {
+		switch named := c.cells[d.index].named.Load(); {
+		case d.endsDefaultPersistence() && !named && v.equal(d.def):
 			lines = nil
+		case d.choosesByDefault() && named:
+			lines[0].needed = true
 		}
 		p.replace(d, lines)
 	}

@@ -61,6 +61,9 @@ func (c *Config) set(pairs []Pair, loopback bool) error {
 		return err
 	}
 	for _, d := range ds {
+		if d.choosesByDefault() {
+			c.cells[d.index].named.Store(true)
+		}
 		if c.Sentinel() || d.editedInFile() {
 			c.origins[d.index] = origin{source: setAtRunTime}
 		}

@@ -111,7 +111,7 @@ func (s *Server) clusterData() cluster.Data {
 	d.PreviousEnd = max(id.Second-1, 0)
 	d.Indexes = s.search.Indexer.State() // after Loading: the end of a load begins a build
 	d.DiskWait, d.Dirty = s.diskWait(), s.snaps.FileLacksChanges()
-	d.Proof = s.aof.LoadedProof()
+	d.Proof, d.ConclusiveProof = s.aof.LoadedProof(), s.aof.ConclusiveProof()
 	denied := denial(s.denials.Load())
 	d.DiskError, d.SaveError = denied&denyAppend != 0, denied&(denyDisk|denyTopology) != 0
 	d.ScriptRuns = s.scripting.longestScript(s.sinceStart())

@@ -46,6 +46,7 @@ func (b *bus) applyCommitRule(v *cluster.View) {
 	rule, m := v.CommitRule(), b.started.Load()
 	b.s.deny(denyMemberWrites, v.IsReplica() && !v.Durability().Async()) // before a demotion ends the rule
 	b.s.aof.SetMember(memberName(v.Durability()))
+	b.s.aof.SetLastCopy(v.Durability().LastCopy) // before the rule commits without a replica
 	if b.s.repl.Commits.Apply(rule, m != nil && m.WritesDrained()) {
 		if refused := denial(b.s.denials.Load())&denyInSync != 0; refused != rule.Refuses {
 			b.s.freeze(denyInSync, rule.Refuses)

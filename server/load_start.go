@@ -150,6 +150,9 @@ func (s *Server) afterLoad(r *snapshot.LoadResult) error {
 	if r.Differs && r.ReplID != "" { // the data is not the result of that replication stream
 		s.repl.Replaced.Store(true)
 	}
+	if !r.Differs {
+		s.aof.CheckShutdownProof(snapshot.FileEnd{ID: r.ReplID, Offset: r.ReplOffset})
+	}
 	if s.recovering() && s.busReplica() { // it was replaced during the load, and can resume under the file's ID
 		s.becomeReplica()
 		s.judgeData()

@@ -363,6 +363,7 @@ func (s *Server) teardown() {
 	s.tasks.Wait()
 	s.aof.Close()
 	s.repl.lost.Close()
+	s.proveShutdown()
 	s.keyMoves.Close()
 	s.search.Close()
 	if s.janitor != nil {
@@ -397,6 +398,7 @@ func (s *Server) cron() {
 				s.aof.RewriteIfDue()
 			}
 			s.aof.writeLog.Tick(mayWrite)
+			s.aof.RetryProofRemoval()
 			s.throttleForAOF()
 			s.env.Tenants.Ledger.Review()
 			s.keyMoves.CloseIdle()

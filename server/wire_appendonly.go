@@ -9,6 +9,7 @@ import (
 	"clusternode/internal/command/core"
 	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/netx/pausing"
+	"clusternode/internal/snapshot"
 	"clusternode/resp"
 )
 
@@ -111,6 +112,7 @@ func (a *appendOnly) RewriteStrayed() {
 func (a *appendOnly) Close() {
 	a.AOF.Close()
 	a.writeLog.Close()
+	a.CloseProof()
 }
 
 // bindAOF connects the append-only file with the node.
@@ -120,7 +122,9 @@ func (s *Server) bindAOF() {
 		Archive: s.repl.archive, Awaited: &s.barrier.awaited, FlushSleep: &s.env.Debug.AOFFlushSleep, Tasks: &s.tasks, Stopping: s.life.stopping,
 		Promised: s.repl.link.Promised,
 	}
-	if !s.repl.Clustered {
+	if s.repl.Clustered {
+		o.ProofPath = s.cfg.Path("cluster-config-file") + ".proof"
+	} else {
 		o.Clearing = s.repl.lost.Logged
 	}
 	s.aof.Init(o)
@@ -137,6 +141,14 @@ func (s *Server) bindAOF() {
 			return !v.IsReplica() && (v.Incoming != nil || !importing.Empty())
 		},
 	})
+}
+
+// proveShutdown records where a node that has shut down has ended. Its link and its event loops have stopped.
+func (s *Server) proveShutdown() {
+	if s.life.leaving.exiting() && s.life.isLoaded() && denial(s.denials.Load())&denyLoading == 0 {
+		offset := max(s.repl.link.Promised(), s.repl.Stream.Offset())
+		s.aof.ProveShutdown(snapshot.FileEnd{ID: s.persistedReplicationID(), Offset: offset})
+	}
 }
 
 // aofHost implements appendonly.Host. It shares the questions about the node's state with snapshotHost.

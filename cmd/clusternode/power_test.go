@@ -1,6 +1,7 @@
 package main_test
 
 import (
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -61,6 +62,11 @@ func TestOneCommandEndsTheWaitForALostVoter(t *testing.T) {
 	}
 	for _, p := range nodes {
 		p.wait()
+	}
+	proofs, err := filepath.Glob(filepath.Join(dir, "*", "data", "*.proof"))
+	require.NoError(t, err)
+	for _, proof := range proofs { // a reboot makes them void
+		require.NoError(t, os.Remove(proof))
 	}
 	start(addrs[primary])
 	start(back)

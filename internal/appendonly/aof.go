@@ -35,14 +35,16 @@ type AOF struct {
 	tasks      *sync.WaitGroup
 	stopping   <-chan struct{}
 	start      time.Time
-	standsIn   bool // this is the default log, see standInFor
+	node       *AOF       // the node's AOF if this is the default log, and otherwise this one
+	boot       *bootProof // nil in a write log that does not stand in
 
 	// standIn is the default log, while that runs. It is nil in a write log.
 	standIn atomic.Pointer[AOF]
 
 	// synced is the offset of the stream up to which the disk has everything, -1 if that
 	// is not known.
-	synced atomic.Int64
+	synced   atomic.Int64
+	lastCopy atomic.Bool // see SetLastCopy
 	// strict: replies wait for the disk.
 	strict atomic.Bool
 	// syncing: a background fsync has started and its result is not collected yet.
@@ -124,6 +126,7 @@ func (a *AOF) Init(o Options) {
 	a.latency, a.archive, a.start = o.Latency, o.Archive, time.Now()
 	a.proof.promised, a.proof.ackDue = o.Promised, make(chan struct{}, 1)
 	a.clearing = o.Clearing
+	a.node, a.boot = a, newBootProof(a, o)
 	a.synced.Store(-1)
 	a.cleared.Store(NoBarrier)
 	a.rewrites.last = -1
@@ -148,7 +151,7 @@ func (a *AOF) Init(o Options) {
 func (a *AOF) applyPolicy() (err error) {
 	if w := a.Current(); w != nil {
 		w.do(func() {
-			if w.policy() != syncAlways {
+			if a.configuredPolicy() != syncAlways {
 				err = w.withdrawProof()
 			}
 			w.judge()
@@ -161,7 +164,7 @@ func (a *AOF) applyPolicy() (err error) {
 // acknowledgements.
 func (a *AOF) standInFor(node *AOF) {
 	a.settings.sync, a.settings.quiet = node.settings.sync, node.settings.quiet
-	a.proof.ackDue, a.standsIn = node.proof.ackDue, true
+	a.node, a.boot, a.proof.ackDue = node, node.boot, node.proof.ackDue
 	node.standIn.Store(a)
 }
 
@@ -231,7 +234,7 @@ func (a *AOF) Throttle(pause func(on bool)) {
 	defer t.Unlock()
 	lag := a.Lag()
 	t.behind = lag > aofBehind || t.behind && lag >= aofBehind/2
-	unbased := a.outdated.Load() && !a.repl.Replica.Load() && syncPolicy(a.settings.sync.Load()) == syncAlways
+	unbased := a.outdated.Load() && !a.repl.Replica.Load() && a.configuredPolicy() == syncAlways
 	if waits := (t.behind || unbased) && !a.failing.Load(); waits != t.waits { // if it is failing, writes are refused
 		if t.waits = waits; waits && unbased {
 			a.log.Warning("Writes wait until the AOF has been rewritten, because appendfsync is always")
@@ -343,12 +346,3 @@ func (a *AOF) Close() {
 	a.stopAOF()
 	a.unlockExcept("")
 }
-
-// syncPolicy is appendfsync, in the order of its words.
-type syncPolicy int64
-
-const (
-	syncEverySecond syncPolicy = iota
-	syncAlways
-	syncNever
-)

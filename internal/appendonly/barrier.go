@@ -12,7 +12,7 @@ import (
 const (
 	// aofStuckAfter is how long a write waits for an fsync before replies stop waiting
 	// for that write. They wait again after StuckLimit, which bounds the possible
-	// loss. Redis postpones its writes for the same two seconds.
+	// loss. Redis postpones its writes for the same two seconds. A bootProof allows no such loss.
 	aofStuckAfter = 50 * time.Millisecond
 	StuckLimit    = 2 * time.Second
 	// aofFastIO is the longest write or fsync after which workers still do the next one.
@@ -52,7 +52,10 @@ func (a *AOF) Strict() bool { return a.strict.Load() }
 func (a *AOF) Failures() uint32 { return a.failures.Load() }
 
 // FailedSince reports whether the AOF is failing, and appendfsync always has failed since Failures returned n.
-func (a *AOF) FailedSince(n uint32) bool { return a.failing.Load() && n != a.failures.Load() }
+// A bootProof that cannot be withdrawn counts as such a failure.
+func (a *AOF) FailedSince(n uint32) bool {
+	return (a.failing.Load() || a.boot.isFalse()) && n != a.failures.Load()
+}
 
 // advanced wakes the owners of held replies, if there are any.
 func (a *AOF) advanced() {
@@ -66,7 +69,12 @@ func (a *AOF) advanced() {
 
 // ClearedOffset is the offset up to which replies need not wait for the AOF.
 func (a *AOF) ClearedOffset() int64 {
-	if since := a.behindFsyncSince.Load(); since != 0 {
+	if a.syncsLastCopy() { // the writer may not have noticed yet
+		if cleared := a.cleared.Load(); cleared != NoBarrier {
+			return min(cleared, a.synced.Load())
+		}
+	}
+	if since := a.behindFsyncSince.Load(); since != 0 && !a.boot.binds(a) {
 		if stuck := time.Duration(a.sinceStart() - since); stuck >= aofStuckAfter && stuck < StuckLimit {
 			return NoBarrier
 		}
@@ -161,6 +169,7 @@ func (w *Writer) WriteHere() {
 	if w.fresh || w.a.failing.Load() || w.c.Lost() || w.turns.Load() != nil || w.c.Lag() == 0 || w.mayBlock() {
 		return
 	}
+	w.followPolicy()
 	wasSynced := !w.unsynced
 	_, err := w.take()
 	if err == nil && w.a.strict.Load() {

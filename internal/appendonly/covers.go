@@ -23,7 +23,7 @@ func (a *AOF) Covers(offset int64) bool {
 
 // SyncsEachWrite reports whether the AOF is on with appendfsync always, or still has a proof that says so.
 func (a *AOF) SyncsEachWrite() bool {
-	return a.proof.bound.Load() || a.Current() != nil && syncPolicy(a.settings.sync.Load()) == syncAlways
+	return a.proof.bound.Load() || a.Current() != nil && a.configuredPolicy() == syncAlways
 }
 
 // RequestSync starts an fsync of the stream up to its current end, whatever appendfsync says, and returns that offset.

@@ -11,12 +11,13 @@
 //
 //   - aof.go: the state, and turning appendonly on and off.
 //   - host.go: what the package needs from the node.
-//   - writer.go, sync.go: the writer goroutine, fsync and failures.
+//   - writer.go, sync.go, policy.go: the writer goroutine, fsync and failures.
 //   - barrier.go: the AOF's part of the reply barrier. Workers call it in every round.
 //   - rewrite.go: rewrites; dir.go: the lock on the directory.
 //   - received.go, received_only.go: the base after a full resynchronization.
 //   - covers.go: what a restart would recover.
 //   - proof.go, proof_file.go: the proof that the AOF of an in-sync member has every write that it acknowledged.
+//     proof_boot.go and proof_shutdown.go have the proofs that need no appendfsync always.
 //   - load.go, reload.go: reading and checking the files; tail.go: reading them again for the archive.
 //   - write_log.go: the AOF that belongs to the RDB file, by default or during an import. write_log_*.go have its
 //     files, its start, saves, imports and periodic work. linked_base.go makes an RDB file its base.

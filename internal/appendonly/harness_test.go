@@ -3,6 +3,7 @@ package appendonly
 import (
 	"bytes"
 	"io"
+	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -61,7 +62,7 @@ func newNode(t *testing.T, fs vfs.FS, dir string, directives ...string) *node {
 	n.options = Options{
 		Config: cfg, Log: log, FS: fs, Repl: &n.state, Snapshots: snaps, Latency: new(latency.Tracker), Host: aofHost{n}, Archive: new(testArchive),
 		Awaited: new(atomic.Bool), FlushSleep: &env.Debug.AOFFlushSleep, Tasks: tasks, Stopping: stopping,
-		Promised: n.promised.Load,
+		ProofPath: filepath.Join(dir, "nodes.conf.proof"), Promised: n.promised.Load,
 	}
 	n.Init(n.options)
 	n.close = sync.OnceFunc(func() {

@@ -23,6 +23,8 @@ type Options struct {
 	Host      Host
 	Archive   Archive
 
+	// ProofPath is the file of a bootProof or a shutdown's proof. It is "" outside a cluster.
+	ProofPath string
 	// Promised returns the offset that the node has acknowledged as a replica but not applied, or 0. It must not wait.
 	Promised func() int64
 

@@ -49,13 +49,11 @@ func (a *AOF) SetMember(name string) {
 		return
 	}
 	a.proof.member.Store(&name)
-	if w := a.Current(); w != nil {
-		w.ring()
-	}
+	a.wakeWriters()
 }
 
 func (a *AOF) member() string {
-	if name := a.proof.member.Load(); name != nil {
+	if name := a.node.proof.member.Load(); name != nil {
 		return *name
 	}
 	return ""
@@ -79,7 +77,11 @@ func (a *AOF) Acknowledgeable(applied int64) int64 {
 	switch {
 	case a.proof.bound.Load():
 		return min(applied, a.OnDisk())
-	case a.standsIn:
+	case a.boot.isFalse():
+		return -1
+	case a.boot.binds(a) && a.outdated.Load(): // the writer is about to withdraw the proof
+		return -1
+	case a.boot.binds(a), a.node != a:
 		return a.writtenUpTo(applied)
 	}
 	return applied
@@ -102,6 +104,7 @@ func (p *aofProof) signalAck() {
 
 // readProof checks the proof against what Read has loaded.
 func (l *Load) readProof() {
+	l.a.boot.loadedAOF(l)
 	file := findProofFile(l.log, l.a.cfg.String("appendfilename"))
 	if !file.exists {
 		return
@@ -120,7 +123,8 @@ func (l *Load) readProof() {
 // updateProof writes or withdraws the proof if that is due.
 func (w *Writer) updateProof() {
 	a, p, member := w.a, &w.proof, w.a.member()
-	if member == "" || !a.strict.Load() {
+	w.updateBootProof()
+	if member == "" || !a.strict.Load() || a.configuredPolicy() != syncAlways || a.node != a {
 		if a.proof.bound.Load() {
 			_ = w.withdrawProof() // the node stays bound, and the next call tries again
 		}
@@ -203,6 +207,7 @@ func (a *AOF) switchOff() (err error) {
 	if w := a.Current(); w != nil {
 		w.do(func() {
 			if err = w.withdrawProof(); err == nil {
+				a.boot.withdraw(a)
 				w.closeProof()
 			}
 		})

@@ -65,6 +65,7 @@ func parseProofRecord(b []byte) (r proofRecord, ok bool) {
 // proofFile is the file with a proofRecord. It bypasses vfs.FS, which has neither inodes nor writes in place.
 type proofFile struct {
 	path, marker string
+	boot         string   // the boot ID in a bootProof, which needs no fsync
 	exists       bool     // the disk may have it
 	f            *os.File // open once this writer has written it
 	record       proofRecord
@@ -87,6 +88,9 @@ func (p *proofFile) identity() (uint64, error) {
 	}
 	h := fnv.New64a()
 	fmt.Fprintln(h, own.Ino, filepath.Base(p.marker), marker.Ino, marker.Ctim.Nano())
+	if p.boot != "" {
+		fmt.Fprintln(h, p.boot, attachment(&marker))
+	}
 	return h.Sum64(), nil
 }
 
@@ -131,6 +135,9 @@ func (p *proofFile) write(members commit.Proof, offset int64) error {
 		if _, err := p.f.WriteAt(p.record.encode(), 0); err != nil {
 			return err
 		}
+		if p.boot != "" {
+			return nil
+		}
 		return errors.Join(p.f.Truncate(int64(proofBytes)), p.f.Sync(), vfs.OS.SyncDir(filepath.Dir(p.path)))
 	})
 }
@@ -152,8 +159,10 @@ func (p *proofFile) remove() error {
 	if err := vfs.OS.Remove(p.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := vfs.OS.SyncDir(filepath.Dir(p.path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
+	if p.boot == "" {
+		if err := vfs.OS.SyncDir(filepath.Dir(p.path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
 	}
 	p.exists = false
 	return nil

@@ -192,7 +192,7 @@ func TestProofEndsBeforeItsPromise(t *testing.T) {
 			n := startMember(t, vfs.OS, dir, "first")
 			require.NoError(t, n.configure(c[0], c[1]))
 			require.NoFileExists(t, proofPath(dir))
-			require.EqualValues(t, 1<<40, n.Acknowledgeable(1<<40))
+			require.False(t, n.proof.bound.Load())
 			require.NoError(t, n.configure(c[0], c[2]))
 			n.awaitProof()
 

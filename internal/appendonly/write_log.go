@@ -208,6 +208,7 @@ func (l *WriteLog) use(files *logFiles) (*AOF, error) {
 		o.Config.Note(name, l.o.Config.String(name))
 	}
 	o.Host, o.Archive, o.FlushSleep = logHost{o.Host}, noArchive{}, new(atomic.Int64)
+	o.ProofPath = ""
 	a := new(AOF)
 	a.Init(o)
 	if l.isDefault() {
@@ -258,6 +259,9 @@ func (l *WriteLog) stop(why error) {
 	l.failure = cmp.Or(why, errors.New("the write log has ended"))
 	if a := l.file.Load(); a != nil {
 		l.size = a.Stats().Size
+		if why != errtext.ErrStopping { // the node goes on acknowledging writes
+			_ = a.switchOff() // only the proof of the node's AOF can make it fail
+		}
 		a.Close() // first, so that DiskWait and LimitLag see a writer that hangs
 		l.file.Store(nil)
 		l.o.AOF.standIn.Store(nil)

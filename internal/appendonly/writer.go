@@ -8,6 +8,7 @@ import (
 	"clusternode/aof"
 	"clusternode/config"
 	"clusternode/internal/command/errtext"
+	"clusternode/internal/sys/osproc"
 	"clusternode/replication"
 )
 
@@ -42,6 +43,7 @@ type Writer struct {
 	db       int             // which the next commands need selected; -1: that is done
 	place    aof.Place       // of the next commands; ID "": that of the last ones goes on
 	stamped  int64
+	lastCopy bool          // AOF.syncsLastCopy, when the writer last looked
 	unsynced bool          // there is something to sync
 	sealedAt time.Time     // see sealIfDue
 	syncedAt time.Time     // when the last fsync began
@@ -176,13 +178,11 @@ func (w *Writer) next() (ready <-chan struct{}, rest time.Duration) {
 	if w.policy() == syncNever {
 		return w.c.Ready(), time.Second // for sealIfDue
 	}
-	if w.a.proof.bound.Load() {
-		return w.c.Ready(), proofCheckEvery
+	if w.a.member() != "" || w.a.proof.bound.Load() {
+		return w.c.Ready(), osproc.Aligned(proofCheckEvery)
 	}
 	return w.c.Ready(), time.Hour
 }
-
-func (w *Writer) policy() syncPolicy { return syncPolicy(w.a.settings.sync.Load()) }
 
 // work writes the stream at least up to its current end, if it can.
 func (w *Writer) work() {
@@ -194,6 +194,7 @@ func (w *Writer) work() {
 // step writes what there is, and syncs if that is due. It reports whether there may be
 // more to do at once.
 func (w *Writer) step() (more bool) {
+	w.followPolicy()
 	if !w.l.Syncing() {
 		if err := w.finishSync(); err != nil {
 			w.fail(err)
@@ -439,7 +440,7 @@ func (w *Writer) recover() {
 	}
 	w.a.failing.Store(false)
 	w.a.log.Warning("AOF write error looks solved, Redis can write again.")
-	w.a.host.RefuseWrites(nil)
+	w.a.allowWrites()
 	w.judge()
 	w.ring() // with appendfsync always, replies now wait for the next sync
 }
@@ -479,14 +480,17 @@ func (w *Writer) Based() <-chan struct{} {
 // judge decides whether replies wait for the disk.
 func (w *Writer) judge() {
 	complete := !w.fresh && !w.a.failing.Load()
+	if !complete && !w.proof.closed {
+		w.a.boot.withdraw(w.a)
+	}
 	strict := complete && w.policy() == syncAlways
-	if !strict {
+	if !complete || w.a.configuredPolicy() != syncAlways {
 		// While the proof is on the disk, writes wait for their fsync or are refused.
 		err := w.withdrawProof()
 		if err != nil && w.fresh && !w.a.failing.Load() {
 			w.fail(err)
 		}
-		strict = complete && err != nil
+		strict = strict || complete && err != nil
 	}
 	if w.fresh || strict && !w.a.strict.Load() {
 		w.a.synced.Store(-1) // until the next sync
@@ -558,7 +562,7 @@ func (w *Writer) end() {
 	w.judge()
 	w.a.failing.Store(false)
 	w.a.outdated.Store(false)
-	w.a.host.RefuseWrites(nil)
+	w.a.allowWrites()
 }
 
 // lastPlace is where the node is in the history of replication, if the file has everything

@@ -80,7 +80,7 @@ func (in *Input) sendReceipt() {
 		r.promised = queue.end
 	}
 	r.mu.Unlock()
-	if due {
+	if due && in.link.aof.Promise(queue.end) {
 		_, _ = in.wire.Write(replication.AppendReceipt(nil, applied, queue.end)) // the reader reports a broken connection
 	}
 }

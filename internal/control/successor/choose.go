@@ -50,11 +50,12 @@ func (s Shard) Choose() Decision {
 type candidate struct {
 	*Copy
 	hasAll        bool // it provably has every acknowledged write
+	byOneProof    bool // only a single conclusive proof shows that
 	needsOperator bool // it cannot be elected
 }
 
-// assess finds the copies that have every acknowledged write: those with at least the data of a complete copy, or of
-// two proven ones. One proof from files is not enough, because a disk snapshot can be mistaken for it.
+// assess finds the copies that have every acknowledged write: those with at least the data of a complete copy, of one
+// with a conclusive proof, or of two proven ones. Any other single proof may come from a disk snapshot.
 func (s Shard) assess() (list []*candidate) {
 	for i := range s.Copies {
 		c := &s.Copies[i]
@@ -69,21 +70,27 @@ func (s Shard) assess() (list []*candidate) {
 			return includes(o) || slices.Contains(proven, c) && recency.Compare(c.Data, o.Data) == recency.Newer
 		}
 		complete := slices.ContainsFunc(list, func(o *candidate) bool { return o.Complete && includes(o) })
-		c.hasAll = complete || len(only(proven, follows)) >= 2
+		proofs := only(proven, follows)
+		c.hasAll = complete || len(proofs) >= 2
+		if !c.hasAll && slices.ContainsFunc(proofs, (*candidate).isConclusive) {
+			c.hasAll, c.byOneProof = true, true
+		}
 	}
 	return list
 }
 
 func (c *candidate) proves() bool { return c.Proven && c.Presence == Reported && c.Defect == Sound }
 
+func (c *candidate) isConclusive() bool { return c.Conclusive }
+
 // absentMembers returns the members that may have the only copy of acknowledged writes, if no other copy is known to
 // have them all. A former member matters only if the current version was never confirmed. In that case the proofs of
-// other former members hold too, so any two proofs that agree replace it.
+// other former members hold too, so a conclusive proof or any two that agree replace it.
 func absentMembers(list []*candidate) []*candidate {
 	proven := only(list, (*candidate).proves)
 	agreed := slices.ContainsFunc(proven, func(c *candidate) bool {
 		agrees := func(o *candidate) bool { return o != c && recency.Compare(o.Data, c.Data) != recency.Undecided }
-		return slices.ContainsFunc(proven, agrees)
+		return c.Conclusive || slices.ContainsFunc(proven, agrees)
 	})
 	return only(list, func(c *candidate) bool { return c.Member && c.Presence != Reported && !(c.Former && agreed) })
 }
@@ -119,6 +126,9 @@ func (s Shard) afterRestart(all []*candidate) ([]*candidate, Wait) {
 	if complete := only(list, func(c *candidate) bool {
 		return c.hasAll && (!c.needsOperator || c.Complete && c.Data.Empty)
 	}); len(complete) > 0 {
+		if wait := s.briefWait(complete, list); wait.Reason != None {
+			return nil, wait
+		}
 		return complete, Wait{}
 	}
 	if absent := absentMembers(list); len(absent) > 0 {
@@ -156,6 +166,22 @@ func (s Shard) afterRestart(all []*candidate) ([]*candidate, Wait) {
 		return same && better && !c.needsOperator && !c.Declines && !c.Standby && !c.Mismatch
 	})
 	return append(equals, own), wait
+}
+
+// briefWait names a member that is about to report. It has no acknowledged write that the complete copies lack, but
+// it may have later ones, and would then need a full resynchronization.
+func (s Shard) briefWait(complete, list []*candidate) Wait {
+	if slices.ContainsFunc(complete, func(c *candidate) bool { return c.Complete || !c.Conclusive && !c.byOneProof }) {
+		return Wait{}
+	}
+	absent := only(list, func(c *candidate) bool { return c.Member && c.Presence != Reported })
+	if c := first(absent, func(c *candidate) bool { return c.Presence == Starting }); c != nil {
+		return Wait{Reason: StartingReplica, Node: c.ID}
+	}
+	if len(absent) > 0 && s.Patient {
+		return Wait{Reason: SilentReplica, Node: absent[0].ID}
+	}
+	return Wait{}
 }
 
 // isNeedless reports whether a replica is loading files that cannot be newer than a copy which could be chosen.

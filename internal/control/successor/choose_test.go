@@ -24,24 +24,25 @@ func at(id string, offset int64, traits ...trait) Copy {
 	return c
 }
 
-func complete(c *Copy) { c.Complete = true }
-func intact(c *Copy)   { c.Complete, c.Member = true, true }
-func member(c *Copy)   { c.Member = true }
-func proven(c *Copy)   { c.Member, c.Proven = true, true }
-func former(c *Copy)   { c.Member, c.Former = true, true }
-func files(c *Copy)    { c.Data.Running = false }
-func latest(c *Copy)   { c.Data.Latest = true }
-func edited(c *Copy)   { c.Data.Edited = true }
-func mismatch(c *Copy) { c.Mismatch = true }
-func declines(c *Copy) { c.Declines = true }
-func standby(c *Copy)  { c.Standby = true }
-func building(c *Copy) { c.Indexes = indexstate.Restoring }
-func crowded(c *Copy)  { c.Crowding = 1 }
-func silent(c *Copy)   { c.Presence = Silent }
-func starting(c *Copy) { c.Presence = Starting }
-func bounded(c *Copy)  { c.Presence, c.Bounded = Starting, true }
-func laterID(c *Copy)  { c.Data.ID, c.Data.Seen = 2, 2 }
-func otherID(c *Copy)  { c.Data.ID, c.Data.Seen = 9, 0 }
+func complete(c *Copy)   { c.Complete = true }
+func intact(c *Copy)     { c.Complete, c.Member = true, true }
+func member(c *Copy)     { c.Member = true }
+func proven(c *Copy)     { c.Member, c.Proven = true, true }
+func conclusive(c *Copy) { c.Member, c.Proven, c.Conclusive = true, true, true }
+func former(c *Copy)     { c.Member, c.Former = true, true }
+func files(c *Copy)      { c.Data.Running = false }
+func latest(c *Copy)     { c.Data.Latest = true }
+func edited(c *Copy)     { c.Data.Edited = true }
+func mismatch(c *Copy)   { c.Mismatch = true }
+func declines(c *Copy)   { c.Declines = true }
+func standby(c *Copy)    { c.Standby = true }
+func building(c *Copy)   { c.Indexes = indexstate.Restoring }
+func crowded(c *Copy)    { c.Crowding = 1 }
+func silent(c *Copy)     { c.Presence = Silent }
+func starting(c *Copy)   { c.Presence = Starting }
+func bounded(c *Copy)    { c.Presence, c.Bounded = Starting, true }
+func laterID(c *Copy)    { c.Data.ID, c.Data.Seen = 2, 2 }
+func otherID(c *Copy)    { c.Data.ID, c.Data.Seen = 9, 0 }
 
 func is(i Impairment) trait { return func(c *Copy) { c.Impairment = i } }
 func has(d Defect) trait    { return func(c *Copy) { c.Defect = d } }
@@ -223,6 +224,28 @@ func TestChoose(t *testing.T) {
 		{
 			"an absent member",
 			synchronous(Restart, at("p", 5), at("a", 5, member), at("b", 0, member, silent)),
+			"", AbsentMember, "CLUSTER ACCEPTLOSS b on p",
+		},
+		{
+			"one conclusive proof",
+			synchronous(Restart, at("p", 5, conclusive), at("a", 0, member, silent)), "p", None, "",
+		},
+		{
+			"of a replica",
+			synchronous(Restart, at("p", 4), at("a", 5, conclusive), at("b", 0, member, silent)), "a", None, "",
+		},
+		{
+			"a member that is about to report may have later writes",
+			patient(synchronous(Restart, at("p", 5, conclusive), at("a", 0, member, silent))), "", SilentReplica, "",
+		},
+		{
+			"and so may one that is loading",
+			synchronous(Restart, at("p", 5, conclusive), at("a", 0, member, starting)), "", StartingReplica, "",
+		},
+		{"which are kept", synchronous(Restart, at("p", 5, conclusive), at("a", 6, member)), "ap", None, ""},
+		{
+			"a former member's conclusive proof does not replace a member",
+			synchronous(Restart, at("p", 4), at("a", 5, conclusive, former), at("b", 0, member, silent)),
 			"", AbsentMember, "CLUSTER ACCEPTLOSS b on p",
 		},
 		{

@@ -57,6 +57,8 @@ type Copy struct {
 	// Proven means that this member has restarted, and can prove that its files have every write that was acknowledged
 	// while it was a member.
 	Proven bool
+	// Conclusive means that this proof cannot come from a disk snapshot that lacks such writes.
+	Conclusive bool
 }
 
 // Presence says whether a node has described its data.

@@ -63,7 +63,8 @@ func cutPower(nodes ...*node) {
 	for _, n := range nodes {
 		n.Crash()
 		lock := filepath.Join(n.Dir, "nodes.conf.lock")
-		require.NoError(n.t, os.Rename(lock, filepath.Join(n.t.TempDir(), "lock"))) // its inode stays in use
+		require.NoError(n.t, os.Rename(lock, filepath.Join(n.t.TempDir(), "lock")))  // its inode stays in use
+		require.NoError(n.t, os.RemoveAll(filepath.Join(n.Dir, "nodes.conf.proof"))) // it has the boot ID
 	}
 }
 
