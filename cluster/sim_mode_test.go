@@ -158,7 +158,7 @@ var modeStories = map[string]func(s *sim){
 		s.dialPeers()
 		s.createShards([][]int{{0, 3}, {1, 4}, {2}})
 		s.run(2 * cacheSettles)
-		s.call(n, func(m *Machine) { s.must(m.Reset(s.now, s.rand.IntN(2) == 0, true)) })
+		s.call(n, func(m *Machine) { s.must(m.Reset(s.now, ResetRequest{Hard: s.rand.IntN(2) == 0, Empty: true})) })
 		s.meet(5, 0)
 		s.expectMode(asyncForCache)
 	},
