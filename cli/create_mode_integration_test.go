@@ -81,3 +81,13 @@ func TestFixMergesASlotInTheDefaultMode(t *testing.T) {
 	require.Equal(t, "stray", p.route("GET", "{a}2"))
 	p.requireKeys()
 }
+
+func TestSynchronousReplicaWarnsOfDirectivesThatItOverrides(t *testing.T) {
+	t.Parallel()
+	p := &patient{votingNodes: &votingNodes{t: t}}
+	p.form(1, 1, patientBus+" --replica-read-only no")
+	poll.Contains(t, "'replica-read-only no' has no effect", p.nodes[1].Log)
+	p.do(1, "CONFIG SET replica-ignore-maxmemory no")
+	poll.Contains(t, "'replica-ignore-maxmemory no' has no effect", p.nodes[1].Log)
+	require.NotContains(t, p.nodes[0].Log(), "no' has no effect")
+}

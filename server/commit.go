@@ -44,7 +44,7 @@ func (n *commitNeeds) measure(size int, began, now int64) {
 // applyCommitRule puts the cluster's rule into effect. The driver of the bus calls it.
 func (b *bus) applyCommitRule(v *cluster.View) {
 	rule, m := v.CommitRule(), b.started.Load()
-	b.s.deny(denyMemberWrites, v.IsReplica() && !v.Durability().Async()) // before a demotion ends the rule
+	b.s.setSynchronousReplica(v.IsReplica() && !v.Durability().Async()) // before a demotion ends the rule
 	b.s.aof.SetMember(memberName(v.Durability()))
 	b.s.aof.SetLastCopy(v.Durability().LastCopy) // before the rule commits without a replica
 	if b.s.repl.Commits.Apply(rule, m != nil && m.WritesDrained()) {

@@ -19,6 +19,7 @@ import (
 func (s *Server) bindLink() {
 	s.initLink()
 	s.apply(func() error { s.judgeData(); return nil }, "replica-read-only", "replica-serve-stale-data")
+	s.cfg.HookAll(func() error { s.warnOfAsyncDirectives(); return nil }, asyncDirectives...)
 	if _, _, ok := s.repl.link.Primary(); ok {
 		s.becomeReplica()
 		s.judgeData()
@@ -31,6 +32,28 @@ func (s *Server) becomeReplica() {
 	s.judgeExpiry()
 	s.log.SetRole(redislog.Replica)
 	s.repl.reportRole()
+}
+
+// asyncDirectives let a replica differ from its primary if they are no. The replica of a synchronous shard must not.
+var asyncDirectives = []string{"replica-read-only", "replica-ignore-maxmemory"}
+
+func (s *Server) isSynchronousReplica() bool { return denial(s.denials.Load())&denyMemberWrites != 0 }
+
+func (s *Server) setSynchronousReplica(is bool) {
+	was := s.isSynchronousReplica()
+	s.deny(denyMemberWrites, is)
+	if !was {
+		s.warnOfAsyncDirectives()
+	}
+}
+
+func (s *Server) warnOfAsyncDirectives() {
+	for _, name := range asyncDirectives {
+		if s.isSynchronousReplica() && !s.cfg.Bool(name) {
+			s.log.Warning("'%s no' has no effect, because this replica must keep every acknowledged write. "+
+				"To use it, set cluster-durability async on all nodes", name)
+		}
+	}
 }
 
 // judgeData decides what the node refuses for being a replica.
