@@ -52,7 +52,7 @@ func rollingUpgrade(t *testing.T, synchronous bool) {
 	u.migrateBothWays(a, c)
 	u.crash(a) // an old and a new voter elect an old node
 
-	require.Equal(t, "none", info(t, a.primary, "cluster_stored_durability"), "a node of the last release remains")
+	require.Equal(t, "none", info(t, b.replica, "cluster_stored_durability"), "a node of the last release remains")
 	u.restart(a.replica, oldBin) // a rollback
 	u.restart(a.replica, newBin)
 	u.restart(c.replica, newBin)

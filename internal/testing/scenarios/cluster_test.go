@@ -218,5 +218,14 @@ func shardAmong(t *testing.T, timeout string) (primary, replica *node, others []
 	primary.do("SET", "b", "in slot 3300")
 	has := regexp.MustCompile(`\$"replica" \$"replication-offset" :[1-9]`)
 	primary.until("offset of the replica", func() bool { return has.MatchString(primary.do("CLUSTER", "SHARDS").String()) })
+	primary.awaitSuccessor()
 	return primary, replica, primaries[1:]
+}
+
+// awaitSuccessor waits until a synchronous primary has confirmed a set with its only replica.
+func (n *node) awaitSuccessor() {
+	if n.info("cluster_durability") != "" {
+		n.await("in_sync_replicas", "1")
+		n.await("in_sync_waiting", "0")
+	}
 }

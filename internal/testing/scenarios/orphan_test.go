@@ -42,6 +42,10 @@ func TestSpareReplicaMoves(t *testing.T) {
 		}
 		require.Equal(t, orphan.port(), spare.info("master_port"))
 		same(orphan, spare)
+		if orphan.info("cluster_durability") != "" { // the crashed replica may still be the member
+			orphan.await("in_sync_replica_ids", spare.do("CLUSTER", "MYID").Str)
+		}
+		orphan.awaitSuccessor()
 
 		orphan.Crash()
 		spare.await("role", "master")
