@@ -202,6 +202,18 @@ func TestMinimumOfInSyncReplicas(t *testing.T) {
 	awaitInSync(t, p, "1")
 }
 
+// A slot that is open keeps the mode from starting, and must not keep further ones from opening.
+func TestImportWhileTheModeIsRequested(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	nodes := startTwoShards(t, 2, asynchronous...)
+	a, b := nodes[0], nodes[1]
+	require.Equal(t, "+OK", b.do("CLUSTER", "SETSLOT", "1", "IMPORTING", a.id()))
+	require.Equal(t, "+OK", b.do("CONFIG", "SET", "cluster-durability", "sync"))
+	b.eventually(t, "cluster_durability:starting", "INFO", "replication")
+	require.Equal(t, "+OK", b.do("CLUSTER", "SETSLOT", "2", "IMPORTING", a.id()))
+}
+
 func TestSpareHasNoSingleCopy(t *testing.T) {
 	t.Parallel()
 	port, err := testserver.FreePorts(1)

@@ -93,6 +93,9 @@ func (h openHost) WithSlot(slot slots.Slot, f func(x *core.Ctx, writable bool)) 
 
 func (h openHost) AwaitSlotCommit(slot slots.Slot, end time.Time) bool {
 	t := h.s.repl.Commits
+	if !t.Synchronous() { // the mode is only requested so far
+		return true
+	}
 	losses, offset := t.Losses(), min(t.LastWrite(uint16(slot)), h.s.repl.Stream.Offset())
 	for t.Offset() < offset {
 		if time.Now().After(end) || h.s.ending() {
