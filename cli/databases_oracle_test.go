@@ -76,7 +76,8 @@ func TestNumberedDatabases(t *testing.T) {
 		if bin == ours {
 			shutDown(t, servers)
 			for _, s := range servers {
-				require.NoError(t, s.RestartAs(ours))
+				// In sync mode, a slot with keys outside database 0 would migrate atomically.
+				require.NoError(t, s.RestartAs(ours, "--cluster-durability", "async"))
 			}
 			poll.Until(t, func() bool { return isHealthy(servers) })
 			intact()

@@ -67,5 +67,5 @@ func TestSynchronousClusterLosesNoWrite(t *testing.T) {
 	var out bytes.Buffer
 	cli.Run(t.Context(), []string{"check", source.Addr()}, cli.Streams{In: strings.NewReader(""), Out: &out, Err: &out, Getenv: func(string) string { return "" }})
 	require.Contains(t, out.String(), "IN-SYNC-REPLICAS")
-	require.Contains(t, out.String(), "has no in-sync replica")
+	require.Contains(t, out.String(), "no replica can take over")
 }

@@ -16,7 +16,7 @@ import (
 
 func TestWaitNeverConfirmsALostWrite(t *testing.T) {
 	t.Parallel()
-	nodes := form(t, 5, "--appendonly", "yes", "--cluster-durability", "async")
+	nodes := form(t, 5, "--appendonly", "yes")
 	nodes[3].replicate(nodes[1])
 	nodes[4].replicate(nodes[0])
 	client := func() *conn { return nodes[0].client(0) }
@@ -62,7 +62,7 @@ func TestWaitNeverConfirmsALostWrite(t *testing.T) {
 
 func TestWaitFollowsAMigratedSlot(t *testing.T) {
 	t.Parallel()
-	nodes := form(t, 5, "--appendonly", "yes")
+	nodes := form(t, 5, "--appendonly", "yes", "--cluster-durability", "async")
 	nodes[3].replicate(nodes[1])
 	nodes[4].replicate(nodes[0])
 	client := func() *conn { return nodes[2].client(0) }
