@@ -135,11 +135,11 @@ func TestRulesAcrossSlotsRunConcurrently(t *testing.T) {
 }
 
 // startTwoShards returns a node with all slots, and one with none.
-func startTwoShards(t *testing.T) (full, empty *node) {
+func startTwoShards(t *testing.T, directives ...string) (full, empty *node) {
 	for _, n := range []**node{&full, &empty} {
 		port, err := testserver.FreePort()
 		require.NoError(t, err)
-		*n = start(t, "--cluster-enabled", "yes", "--cluster-port", strconv.Itoa(port))
+		*n = start(t, append(directives, "--cluster-enabled", "yes", "--cluster-port", strconv.Itoa(port))...)
 	}
 	require.NoError(t, testserver.Form(testserver.Shards(1), full.conn, empty.conn))
 	return full, empty
@@ -147,7 +147,7 @@ func startTwoShards(t *testing.T) (full, empty *node) {
 
 func TestRulesSurviveSlotMigration(t *testing.T) {
 	t.Parallel()
-	from, to := startTwoShards(t)
+	from, to := startTwoShards(t, "--cluster-durability", "async") // in sync mode, writes wait for a MIGRATE
 	fromID, toID := from.run("CLUSTER MYID"), to.run("CLUSTER MYID")
 	require.Contains(t, from.run("TS.CREATERULE a b AGGREGATION sum 1"), "CROSSSLOT")
 	begin := func(source, dest string) {
