@@ -161,7 +161,8 @@ func (is *inSyncSet) dispensable(r ResetRequest) bool {
 		return false
 	}
 	empty := r.Empty && !is.data.Unapplied && !is.data.Loading
-	return empty || alive && is.data.FromPrimary && is.data.Receiving && (is.departure.known || r.AtOnce)
+	hasAllWrites := alive && p.owner() && p.rec.sync.members.has(p.incarnation())
+	return empty || hasAllWrites && (is.departure.known || r.AtOnce)
 }
 
 // leaveSet is the part of CLUSTER RESET about the set. Unless a replica's keys are known to be redundant, it retains them.
