@@ -63,6 +63,7 @@ const (
 
 var sections = []section{
 	{"empty", (*config).empty, unbound},
+	{defaultsSection, (*config).defaults, unbound},
 	{"deployed", (*config).deployed, bound},
 	{"deployed-unbound", (*config).deployed, unbound},
 	{"ops", (*config).ops, bound},
@@ -145,7 +146,7 @@ func run() error {
 		flushWait = flag.Duration("flush-wait", 60*time.Second, "how long memory may take to come back after FLUSHALL")
 		rest      = flag.Duration("rest", 15*time.Second, "how long memory may be put in order after half of the keys were overwritten")
 		stall     = flag.Duration("stall", time.Second, "how long a replica reads nothing in the sync section")
-		only      = flag.String("only", "", "cases of the deployed, ops, paced, mixes, scaling, sweep, occasional, collections, pubsub, scripts, archive and restart sections, a regular expression")
+		only      = flag.String("only", "", "cases of the defaults, deployed, ops, paced, mixes, scaling, sweep, occasional, collections, pubsub, scripts, archive and restart sections, a regular expression")
 		sweepSeed = flag.Uint64("seed", 1, "selects the shapes of the sweep section")
 		threads   = flag.String("io-threads", "", "value of io-threads for all; default: each server's own")
 		draw      = flag.String("draw", "", "measure nothing, and use an earlier run's JSON for -svg, -record and -update")

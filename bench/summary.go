@@ -14,7 +14,7 @@ import (
 )
 
 // summarySections run by default.
-const summarySections = "empty,deployed,deployed-unbound,ops,occasional,slow,idle,memory-limit,paced,mixes,collection-memory,handover,publish,scripts,bullmq,sync,snapshot,load,move-idle"
+const summarySections = "empty,defaults,deployed,deployed-unbound,ops,occasional,slow,idle,memory-limit,paced,mixes,collection-memory,handover,publish,scripts,bullmq,sync,snapshot,load,move-idle"
 
 // summaryRow selects results for the summary. Less is better in all of them.
 type summaryRow struct {
@@ -27,6 +27,11 @@ var summaryGroups = []struct {
 	title string
 	rows  []summaryRow
 }{
+	{"CPU time of a cluster per request; only ours replicates synchronously", []summaryRow{
+		{defaultsSection + ": CPU", `no directives: (.*)`, "Defaults: $1"},
+		{defaultsSection + ": CPU", `no directives; peers with an AOF: (SET)`, "Defaults, against an AOF: $1"},
+		{defaultsSection + ": CPU", `(no persistence(?:, async)?: SET)`, "$1"},
+	}},
 	{"CPU time of all nodes per SET, without pipelining", []summaryRow{
 		{deployedSection + ", unbound: CPU", `SET into a (.*)`, "$1"},
 		{deployedSection + ", unbound: CPU", `SET on the (set-up of init).*`, "$1"},
@@ -59,8 +64,9 @@ var summaryGroups = []struct {
 
 // headlines are the rows of the summary that the README repeats, with the labels that they have there.
 var headlines = [][2]string{
+	{"Defaults: SET", "CPU per SET: cluster with each server's defaults"},
+	{"Defaults: SET, pipeline 16", "The same with pipeline 16"},
 	{"Full cache with a replica and an AOF", "CPU per SET: full cache, replica, AOF"},
-	{"Full cache with a replica, an AOF and TLS", "The same with TLS"},
 	{"Set-up of init", "CPU per SET: set-up of `init`, against WAIT"},
 	{"SET 64 B, pipeline 16", "CPU per SET: one node, pipeline 16"},
 	{"GET during a 2-second transaction on another slot, p99", "GET p99 during a 2-second transaction"},

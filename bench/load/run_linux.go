@@ -27,6 +27,21 @@ type Plan struct {
 	Seed     uint64
 	Stall    time.Duration // how long without any reply is a failure; 0: a minute
 	Setup    string        // inline commands, one per line, that each connection sends first; none may fail
+	Shards   []Shard       // if not empty, they replace Addr and Fill, and share the connections equally
+}
+
+// Shard is a primary of a cluster, with requests for its keys.
+type Shard struct {
+	Addr string
+	Fill Filler
+}
+
+// shardOf returns where the nth connection goes.
+func (p *Plan) shardOf(n int) Shard {
+	if len(p.Shards) == 0 {
+		return Shard{p.Addr, p.Fill}
+	}
+	return p.Shards[n%len(p.Shards)]
 }
 
 // Result is what came back.
@@ -60,6 +75,7 @@ type runner struct {
 // conn is one connection.
 type conn struct {
 	fd       int
+	fill     Filler
 	tls      *netx.TLSConn // nil: plain
 	scan     scanner
 	out      []byte // the batch as Fill made it
@@ -208,7 +224,7 @@ func (r *runner) sendDue() error {
 // sendBatch sends the next batch on a connection that has nothing left to write.
 func (r *runner) sendBatch(c *conn, due time.Duration) error {
 	n := r.plan.Pipeline
-	c.out = r.plan.Fill.Fill(c.out, n, r.rng)
+	c.out = c.fill.Fill(c.out, n, r.rng)
 	c.rest = c.out
 	c.batches = append(c.batches, batch{due: due, left: n, size: n})
 	r.sent += int64(n)

@@ -13,30 +13,31 @@ import (
 
 // connect opens the connections, blocking, and then makes them non-blocking members of the epoll set, where ev.Fd is the
 // index of the connection.
-func (r *runner) connect() error {
-	addr, err := netip.ParseAddrPort(r.plan.Addr)
-	if err != nil {
-		return err
-	}
-	to := &unix.SockaddrInet4{Port: int(addr.Port()), Addr: addr.Addr().As4()}
+func (r *runner) connect() (err error) {
 	if r.epoll, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
 		return err
 	}
 	for i := range r.plan.Conns {
+		shard := r.plan.shardOf(i)
+		addr, err := netip.ParseAddrPort(shard.Addr)
+		if err != nil {
+			return err
+		}
+		to := &unix.SockaddrInet4{Port: int(addr.Port()), Addr: addr.Addr().As4()}
 		fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 		if err != nil {
 			return err
 		}
-		r.conns = append(r.conns, &conn{fd: fd})
+		r.conns = append(r.conns, &conn{fd: fd, fill: shard.Fill})
 		if err := unix.Connect(fd, to); err != nil {
-			return fmt.Errorf("connect to %s: %w", r.plan.Addr, err)
+			return fmt.Errorf("connect to %s: %w", shard.Addr, err)
 		}
 		if err := unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_NODELAY, 1); err != nil {
 			return err
 		}
 		if r.plan.TLS != nil {
 			if err := r.secure(r.conns[i]); err != nil {
-				return fmt.Errorf("connect to %s: %w", r.plan.Addr, err)
+				return fmt.Errorf("connect to %s: %w", shard.Addr, err)
 			}
 		}
 		if r.plan.TLS == nil {
