@@ -30,7 +30,8 @@ var (
 	clusterSetUps = []clusterSetUp{
 		{name: "no directives"},
 		{name: "no persistence", ours: noPersistence, peers: noPersistence},
-		{name: "no persistence, async", ours: []string{"--save", "", "--cluster-durability", "async"}, peers: noPersistence},
+		{name: "no persistence, async", peers: noPersistence,
+			ours: []string{"--save", "", "--cluster-durability", "async"}},
 		{name: "no directives; peers with an AOF", peers: []string{"--appendonly", "yes"}},
 	}
 )
@@ -69,7 +70,8 @@ func (c *config) defaults() error {
 
 func (c *config) compareClusters(setUp clusterSetUp, keys [][]string) error {
 	title := func(l clusterLoad) string { return setUp.name + ": " + l.name }
-	loads := slices.DeleteFunc(slices.Clone(clusterLoads), func(l clusterLoad) bool { return !c.only.MatchString(title(l)) })
+	unwanted := func(l clusterLoad) bool { return !c.only.MatchString(title(l)) }
+	loads := slices.DeleteFunc(slices.Clone(clusterLoads), unwanted)
 	if len(loads) == 0 {
 		return nil
 	}
@@ -97,7 +99,8 @@ func (c *config) compareClusters(setUp clusterSetUp, keys [][]string) error {
 			cpu[sd.name] *= perRequest
 			rate[sd.name] /= perRequest
 		}
-		c.report.add(Row{Section: defaultsSection + ": CPU of all nodes", Case: title(l), Unit: "us", Values: cpu, Less: true})
+		c.report.add(Row{Section: defaultsSection + ": CPU of all nodes", Case: title(l), Unit: "us", Values: cpu,
+			Less: true})
 		c.report.add(Row{Section: defaultsSection + ": requests", Case: title(l), Unit: "1/s", Values: rate,
 			Load: largest(s["load"])})
 	}

@@ -44,7 +44,8 @@ func (p *patient) holdMigrate(key, timeout string) *heldMigrate {
 	defer relay.Close()
 	h := &heldMigrate{reply: make(chan error, 1)}
 	go func() {
-		_, err := p.nodes[0].Do("MIGRATE", "127.0.0.1", strconv.Itoa(relay.Addr().(*net.TCPAddr).Port), key, "0", timeout)
+		port := strconv.Itoa(relay.Addr().(*net.TCPAddr).Port)
+		_, err := p.nodes[0].Do("MIGRATE", "127.0.0.1", port, key, "0", timeout)
 		h.reply <- err
 	}()
 	source, err := relay.Accept()

@@ -9,7 +9,8 @@ import (
 // SetProgress tells a primary how far its replicas are. Call it right before Tick, after the last view has taken effect.
 func (m *Machine) SetProgress(list []commit.Progress) { m.sync.progress = list }
 
-// Resigns reports whether this node was a replica of a synchronous shard in the previous view, and has been reset since.
+// Resigns reports whether this node was a replica of a synchronous shard in the previous view, and has been reset
+// since.
 func (v *View) Resigns(previous *View) bool {
 	was := previous.Durability()
 	return previous.IsReplica() && !was.Async() && !v.IsReplica() && v.Durability().Name != was.Name

@@ -26,7 +26,8 @@ func (m *Machine) tickPostponedFailover() {
 	p := m.nodes[m.failover.postponedFor]
 	switch {
 	case m.failover.postponedFor == "":
-	case p == nil || p.id != m.self.rec.Primary || p.fail || p.rec.Version.Boot != m.failover.postponedBoot || m.data.Diverged:
+	case p == nil || p.id != m.self.rec.Primary || p.fail, p.rec.Version.Boot != m.failover.postponedBoot,
+		m.data.Diverged:
 		m.logf(LogWarning, "The manual failover that was waiting is canceled.")
 		m.failover.postponedFor = ""
 	case m.indexesBehind(p):

@@ -251,7 +251,8 @@ func (m *Machine) ReconcileLoaded(now time.Duration, history uint32, filled *slo
 		case m.self.rec.sync.on() && m.stage(history) != 0: // nodes.conf would have an import that is still open
 			outdated.Add(s)
 		case m.cfg.checkNoArchive() == nil && m.SetSlotImporting(now, s, owner.id, 1) == nil:
-			m.logf(LogNotice, "I have keys for slot %d, but the slot is assigned to another node. Setting it to importing state.", s)
+			m.logf(LogNotice, "I have keys for slot %d, but the slot is assigned to another node. "+
+				"Setting it to importing state.", s)
 		default:
 			kept.Add(s)
 		}

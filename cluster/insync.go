@@ -203,7 +203,8 @@ func (is *inSyncSet) stalled(i incarnation) bool {
 // fellSilent reports whether a replica seems to be stopped or cut off, as opposed to busy.
 func (is *inSyncSet) fellSilent(i incarnation) bool {
 	n := is.nodes[i.id]
-	return n != nil && n.rec.Capabilities.Has(capKeepAlive) && is.exceeds(is.progressOf(i).Silent, silenceLimit+n.excused)
+	keepsAlive := n != nil && n.rec.Capabilities.Has(capKeepAlive)
+	return keepsAlive && is.exceeds(is.progressOf(i).Silent, silenceLimit+n.excused)
 }
 
 func (is *inSyncSet) exceeds(waited, limit time.Duration) bool {
@@ -237,7 +238,8 @@ func (is *inSyncSet) reviseJoining() {
 		room := len(members)+len(is.joining) < maxInSync || hasID(members, n.id)
 		nearlyCurrent := func() bool {
 			p := is.progressOf(i)
-			return p.Stalled <= is.cfg.patience()/10 && p.Silent < silenceLimit && !p.CatchingUp && p.Backlog <= is.replicaLimit(i.id)
+			responds := p.Stalled <= is.cfg.patience()/10 && p.Silent < silenceLimit
+			return responds && !p.CatchingUp && p.Backlog <= is.replicaLimit(i.id)
 		}
 		absent := !slices.Contains(members, i) && !hasID(is.joining, n.id)
 		// Without enough replicas there are no writes that it could stall.

@@ -165,7 +165,8 @@ func (is *inSyncSet) dispensable(r ResetRequest) bool {
 	return empty || hasAllWrites && (is.departure.known || r.AtOnce)
 }
 
-// leaveSet is the part of CLUSTER RESET about the set. Unless a replica's keys are known to be redundant, it retains them.
+// leaveSet is the part of CLUSTER RESET about the set. Unless a replica's keys are known to be redundant, it retains
+// them.
 func (is *inSyncSet) leaveSet(r ResetRequest) (redundant bool, err error) {
 	released := is.mayLeave()
 	switch on := is.self.owner() && is.self.rec.sync.on(); {

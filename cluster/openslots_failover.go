@@ -24,7 +24,9 @@ func (m *Machine) inheritOpenSlots(p *node) {
 	}
 	// The first state that it sends then opens the inherited slots, and ends the other imports.
 	r.sent, r.copy = r.copy, nil
-	maps.DeleteFunc(r.sent, func(s slots.Slot, _ openSlot) bool { return m.migrating[s] != nil || m.importing[s] != nil })
+	maps.DeleteFunc(r.sent, func(s slots.Slot, _ openSlot) bool {
+		return m.migrating[s] != nil || m.importing[s] != nil
+	})
 	if len(m.migrating)+len(m.importing) > 0 {
 		m.logf(LogNotice, "Inherited %d migrating and %d importing slots", len(m.migrating), len(m.importing))
 	}

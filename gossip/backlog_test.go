@@ -151,7 +151,9 @@ func TestResetWaitsForSlowSave(t *testing.T) {
 	_, replica := startWithReplica(t)
 	old, resume := replica.id(), replica.hang()
 	saved := replica.begin(saveConfig)
-	reset := replica.begin(func(m *cluster.Machine, now time.Duration) error { return m.Reset(now, cluster.ResetRequest{Hard: true, Empty: true}) })
+	reset := replica.begin(func(m *cluster.Machine, now time.Duration) error {
+		return m.Reset(now, cluster.ResetRequest{Hard: true, Empty: true})
+	})
 	require.Equal(t, old, replica.id())
 	resume()
 	require.NoError(t, <-saved)

@@ -234,7 +234,9 @@ func TestResetHardGivesANewName(t *testing.T) {
 		poll.Until(t, func() bool { return len(n.View().MemberIDs()) == 4 }, "four nodes")
 	}
 	old := extra.id()
-	require.NoError(t, extra.Do(func(m *cluster.Machine, now time.Duration) error { return m.Reset(now, cluster.ResetRequest{Hard: true, Empty: true}) }))
+	require.NoError(t, extra.Do(func(m *cluster.Machine, now time.Duration) error {
+		return m.Reset(now, cluster.ResetRequest{Hard: true, Empty: true})
+	}))
 	require.NotEqual(t, old, extra.id())
 	require.Equal(t, 1, extra.View().KnownNodes())
 	require.NoError(t, nodes[0].Do(func(m *cluster.Machine, now time.Duration) error { return m.Forget(now, old) }))
@@ -263,7 +265,9 @@ func TestResetHardIsDeaf(t *testing.T) {
 	require.True(t, n.d.post(func() { // keeps the driver until both are in its inbox
 		old := n.d.self
 		go func() {
-			reset <- n.Do(func(m *cluster.Machine, now time.Duration) error { return m.Reset(now, cluster.ResetRequest{Hard: true, Empty: true}) })
+			reset <- n.Do(func(m *cluster.Machine, now time.Duration) error {
+				return m.Reset(now, cluster.ResetRequest{Hard: true, Empty: true})
+			})
 		}()
 		poll.Until(t, func() bool { return len(n.d.inbox) > 0 })
 		n.d.gossiped(old, news)
@@ -541,7 +545,9 @@ func TestSoftResetLeavesOldNewsBehind(t *testing.T) {
 		}))
 	}
 	time.Sleep(50 * time.Millisecond)
-	require.NoError(t, leaver.Do(func(m *cluster.Machine, now time.Duration) error { return m.Reset(now, cluster.ResetRequest{Empty: true}) }))
+	require.NoError(t, leaver.Do(func(m *cluster.Machine, now time.Duration) error {
+		return m.Reset(now, cluster.ResetRequest{Empty: true})
+	}))
 	leaver.meet(next)
 	poll.Until(t, func() bool { return len(leaver.View().MemberIDs()) > 1 && len(next.View().MemberIDs()) > 1 }, "the new cluster")
 	time.Sleep(2 * time.Second)

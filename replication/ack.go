@@ -40,7 +40,8 @@ func AppendResignation(b []byte) []byte {
 // AppendReceipt appends the acknowledgement of an in-sync replica that has received more than it
 // has applied. A primary that does not know RACK ignores it, and waits for the applied offset.
 func AppendReceipt(b []byte, applied, received int64) []byte {
-	return netx.AppendCommand(b, "REPLCONF", "ACK", strconv.FormatInt(applied, 10), "RACK", strconv.FormatInt(received, 10))
+	return netx.AppendCommand(b, "REPLCONF", "ACK", strconv.FormatInt(applied, 10),
+		"RACK", strconv.FormatInt(received, 10))
 }
 
 // CutAck parses a command from AppendAck at the start of b, and returns what follows. It reports false for any other

@@ -1,6 +1,7 @@
 package netx
 
 import (
+	"errors"
 	"net"
 	"sync"
 	"time"
@@ -26,7 +27,8 @@ type SharedInput struct {
 const (
 	// ownerPeriod is how often the owner reads although the input is borrowed, because a loop may be stuck.
 	ownerPeriod = 100 * time.Millisecond
-	// ownerTurn is the number of periods after which the owner gets the next message, so that it sees the peer is alive.
+	// ownerTurn is the number of periods after which the owner gets the next message, so that it sees the peer is
+	// alive.
 	ownerTurn = 10
 	// maxLeft bounds what borrowers read for the owner.
 	maxLeft = 64 << 10
@@ -143,10 +145,8 @@ func (in *SharedInput) Poll(buf []byte, handle func([]byte) int) bool {
 func (in *SharedInput) lendable() bool { return in.err == nil && len(in.left) < maxLeft }
 
 func (in *SharedInput) control(epoll, op int, event unix.EpollEvent) (err error) {
-	if closed := in.socket.Control(func(fd uintptr) { err = unix.EpollCtl(epoll, op, int(fd), &event) }); closed != nil {
-		return closed
-	}
-	return err
+	closed := in.socket.Control(func(fd uintptr) { err = unix.EpollCtl(epoll, op, int(fd), &event) })
+	return errors.Join(closed, err)
 }
 
 func (in *SharedInput) wakeOwner() {

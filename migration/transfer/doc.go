@@ -35,9 +35,10 @@
 //
 // # Key by key in a synchronous shard
 //
-// [OpenSlots] adds what docs/internals/durability.md describes. A MIGRATE then holds a guard, which freezes the writes to its
-// slot (migrate_guard.go). The source settles a slot whose keys may have copies on the target (open_settle.go), and a majority
-// confirms SETSLOT NODE (open_owner.go). The two sides talk over the cluster bus, so they need no password (open.go).
+// [OpenSlots] adds what docs/internals/durability.md describes. A MIGRATE then holds a guard, which freezes the writes
+// to its slot (migrate_guard.go). The source settles a slot whose keys may have copies on the target (open_settle.go),
+// and a majority confirms SETSLOT NODE (open_owner.go). The two sides talk over the cluster bus, so they need no
+// password (open.go).
 //
 // # Locks
 //

@@ -117,7 +117,8 @@ func (o *OpenSlots) Unsettled(slot slots.Slot) bool {
 // Overdue reports whether writes to unsettled slots are refused with ErrUnsettled, instead of waiting.
 func (o *OpenSlots) Overdue() bool { return o.overdue.Load() }
 
-// Fenced reports whether a connection's RESTORE-ASKING must not run, because it may be from before the slot was settled.
+// Fenced reports whether a connection's RESTORE-ASKING must not run, because it may be from before the slot was
+// settled.
 func (o *OpenSlots) Fenced(slot slots.Slot, connection int64) bool {
 	return o.fence.Refuses(slot, connection)
 }

@@ -39,7 +39,10 @@ func (o *OpenSlots) Transfer(slot slots.Slot, source, target string) error {
 	for _, step := range []struct {
 		name       openStep
 		node, peer string
-	}{{stepCheck, source, target}, {stepImport, target, source}, {stepOffer, source, target}, {stepTake, target, source}} {
+	}{
+		{stepCheck, source, target}, {stepImport, target, source},
+		{stepOffer, source, target}, {stepTake, target, source},
+	} {
 		if err == nil {
 			_, err = o.ask(step.node, openRequest{Step: step.name, Slot: slot, Peer: step.peer}, stepLimit)
 		}
@@ -128,7 +131,9 @@ func (o *OpenSlots) prepareImport(slot slots.Slot, source string) error {
 		if filesErr != nil {
 			return filesErr
 		}
-		o.await(time.Now().Add(transferPatience), func(v *cluster.View) bool { return v.Hidden == nil || !v.Hidden.Has(slot) })
+		o.await(time.Now().Add(transferPatience), func(v *cluster.View) bool {
+			return v.Hidden == nil || !v.Hidden.Has(slot)
+		})
 		keys, err := o.CommittedKeys(slot)
 		if err == nil {
 			err = o.change(func(m *cluster.Machine, now time.Duration) error {

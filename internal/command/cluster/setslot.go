@@ -36,10 +36,11 @@ type SlotMigrator interface {
 
 // SlotTransferrer is what CLUSTER SETSLOT needs in a synchronous shard. The caller holds no lock.
 type SlotTransferrer interface {
-	// CommittedKeys counts the keys of a slot, and waits until the in-sync replicas have no others. The error is a reply.
+	// CommittedKeys counts the keys of a slot, and waits until the in-sync replicas have no others. The error is a
+	// reply.
 	CommittedKeys(slot slots.Slot) (int, error)
-	// Transfer has a majority confirm the target as the owner of a slot without keys on the source. It returns when this
-	// node knows that. The error is a reply.
+	// Transfer has a majority confirm the target as the owner of a slot without keys on the source. It returns when
+	// this node knows that. The error is a reply.
 	Transfer(slot slots.Slot, source, target string) error
 }
 
@@ -160,7 +161,9 @@ func (c *setSlotCall) migrating() error {
 		return c.migrator.MigrateSlot(c.slot, c.id)
 	}
 	return c.patiently(func() error {
-		return c.change(func(m *cluster.Machine, now time.Duration) error { return m.SetSlotMigrating(now, c.slot, c.id) })
+		return c.change(func(m *cluster.Machine, now time.Duration) error {
+			return m.SetSlotMigrating(now, c.slot, c.id)
+		})
 	})
 }
 

@@ -28,7 +28,8 @@ func createWithCli(t *testing.T, spares int) *cliCluster {
 	c, args := &cliCluster{t: t}, []string{"--cluster-enabled", "yes", "--repl-diskless-sync-delay", "0"}
 	create := []string{"create", "--cluster-replicas", "1"}
 	for i := range 6 + spares {
-		n := &node{t: t, Server: testserver.Start(t, binary(t, ours), testserver.Options{Args: args, DefaultSave: true})}
+		options := testserver.Options{Args: args, DefaultSave: true}
+		n := &node{t: t, Server: testserver.Start(t, binary(t, ours), options)}
 		if i < 6 {
 			c.members, create = append(c.members, n), slices.Insert(create, 1+i, n.Addr)
 		} else {
