@@ -16,7 +16,7 @@ import (
 // That has to come first, because ASK is as wrong as a write while the slot is held or frozen.
 func (w *worker) checkMigrating(c *conn, spec *core.Spec, t *slots.Table) (waits bool, refusal string) {
 	slot, hasSlot := w.firstSlot(c, spec)
-	if !hasSlot || t.Migrating(slot) == slots.NoNode || queues(&c.Client, spec) {
+	if !hasSlot || t.Migrating(slot) == slots.NoNode {
 		return false, ""
 	}
 	moves := &w.s.slotMoves
@@ -24,7 +24,7 @@ func (w *worker) checkMigrating(c *conn, spec *core.Spec, t *slots.Table) (waits
 		return true, ""
 	}
 	writes := func(s *core.Spec) bool { return s.Is(core.Write|core.MayReplicate) && !s.Is(core.PubSub) }
-	if !writes(spec) && !(spec == w.s.specs.exec && c.queuedAny(writes)) {
+	if queues(&c.Client, spec) || !writes(spec) && !(spec == w.s.specs.exec && c.queuedAny(writes)) {
 		return false, ""
 	}
 	if frozen := moves.holds.Frozen.Load(); frozen != nil && frozen.Has(slot) {

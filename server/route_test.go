@@ -132,6 +132,21 @@ func TestExecAfterTheSlotMoved(t *testing.T) {
 
 // TestSlotOnTheMove: ASK from the source, ASKING at the target, TRYAGAIN for
 // several keys, and for transactions alike.
+// The open slot is held until the in-sync replicas know of it. A successor could not find the keys behind an earlier ASK.
+func TestHeldSlotRedirectsNoQueuedCommand(t *testing.T) {
+	n := startNode(t, !haveLoops, allSlots...)
+	slot, held := slots.Of([]byte("a")), new(slots.Set)
+	held.Add(slot)
+	n.s.slotMoves.holds.Between(nil, held)
+	n.route(func(b *slots.Builder) { b.SetMigrating(slot, peerNode) })
+	c := n.dial()
+	require.Equal(t, "+OK", c.do("MULTI"))
+	c.send("SET", "{a}new", "1")
+	require.True(t, c.quiet())
+	n.s.slotMoves.holds.Between(nil, nil)
+	require.Equal(t, ask("a"), c.read())
+}
+
 func TestSlotOnTheMove(t *testing.T) {
 	onBothPaths(t, func(t *testing.T, start func(...string) *testNode) {
 		n := start(allSlots...)
