@@ -3,6 +3,7 @@ package netx
 import (
 	"errors"
 	"net"
+	"os"
 	"sync"
 	"time"
 
@@ -34,7 +35,8 @@ const (
 	maxLeft = 64 << 10
 )
 
-// ShareInput returns the input of a connection from Unpoll, and nil for any other. Only the result may read it then.
+// ShareInput returns the input of a connection from Unpoll, and nil for any other. Only the result may read it then,
+// and it has no read deadline.
 func ShareInput(nc net.Conn) *SharedInput {
 	secure, isTLS := nc.(*TLSConn)
 	if isTLS {
@@ -63,7 +65,7 @@ func (in *SharedInput) Read(p []byte, between bool) (int, error) {
 		case n > 0 || err != nil:
 			return n, err
 		case !lent:
-			if err := in.socket.await(&in.socket.in, "read"); err != nil {
+			if err := in.socket.await(&in.socket.in, "read"); err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 				return 0, err
 			}
 			continue
@@ -80,6 +82,7 @@ func (in *SharedInput) Read(p []byte, between bool) (int, error) {
 func (in *SharedInput) take(p []byte, mayOpen bool) (n int, lent bool, err error) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
+	_ = in.socket.SetReadDeadline(time.Time{}) // see wakeOwner; it never fails
 	if len(in.left) > 0 {
 		n = copy(p, in.left)
 		in.left = in.left[:copy(in.left, in.left[n:])]
@@ -149,7 +152,9 @@ func (in *SharedInput) control(epoll, op int, event unix.EpollEvent) (err error)
 	return errors.Join(closed, err)
 }
 
+// wakeOwner also ends a wait for the socket, which began before the input was borrowed. The caller holds mu.
 func (in *SharedInput) wakeOwner() {
+	_ = in.socket.SetReadDeadline(time.Unix(1, 0))
 	select {
 	case in.wake <- struct{}{}:
 	default:

@@ -115,3 +115,19 @@ func TestOwnerReadsWhileItsBorrowerIsStuck(t *testing.T) {
 		require.ErrorIs(t, err, net.ErrClosed)
 	})
 }
+
+// The borrower empties the socket before Go's poller has noticed the input.
+func TestBorrowerWakesAnOwnerThatWaitsForTheSocket(t *testing.T) {
+	eachUnpolled(t, func(t *testing.T, nc net.Conn, socket *unpolled, _ net.Conn) {
+		in, got := ShareInput(nc), make(chan string, 1)
+		go func() {
+			buf := make([]byte, 16)
+			n, _ := in.Read(buf, true)
+			got <- string(buf[:n])
+		}()
+		awaitWaiting(t, &socket.in)
+		in.readNow = func(p []byte) (int, error) { return copy(p, "receipt"), nil }
+		in.Poll(make([]byte, 16), func([]byte) int { return 0 })
+		require.Equal(t, "receipt", <-got)
+	})
+}
