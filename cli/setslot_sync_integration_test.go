@@ -109,6 +109,30 @@ func TestInterruptedMigrateRevivesNoKey(t *testing.T) {
 	}
 }
 
+// The source has lost a field that the target has not removed yet.
+func TestCopyOfAHashWithExpiringFieldsIsDeleted(t *testing.T) {
+	p := openSyncSlot(t)
+	p.do(0, "CLUSTER SETSLOT 3300 STABLE; HSET {b}h user alice; CLUSTER SETSLOT 3300 MIGRATING "+p.id(1))
+	p.do(1, "ASKING; HSET {b}h user alice token x; ASKING; HEXPIRE {b}h 3600 FIELDS 1 token")
+	require.ErrorContains(t, <-p.holdMigrate("{b}1", "200").reply, "IOERR")
+	require.Equal(t, "1", p.do(0, "DEL {b}h"))
+	require.Equal(t, "0", p.keysIn3300(1))
+}
+
+// The user that Redis documents for replication cannot run an atomic migration.
+func TestFirstSlotMigratesKeyByKeyWithARestrictedMasteruser(t *testing.T) {
+	p := newPatient(t)
+	p.form(1, 1, patientBus+" --cluster-durability sync --repl-diskless-sync-delay 0")
+	p.add(1, patientBus+" --cluster-durability sync")
+	require.NoError(t, testserver.Join(p.nodes[:2], p.nodes[2]))
+	p.await(2, "INFO replication", `cluster_durability:sync`)
+	p.do(2, "ACL SETUSER repl on >secret +psync +replconf +ping; CLUSTER SETSLOT 3300 IMPORTING "+p.id(0))
+	p.do(0, "SET {b}1 one; CONFIG SET masteruser repl masterauth secret; CLUSTER SETSLOT 3300 MIGRATING "+p.id(2))
+	require.Contains(t, p.do(0, "CLUSTER NODES"), "[3300->-")
+	p.do(0, "MIGRATE 127.0.0.1 "+strconv.Itoa(p.nodes[2].Port)+" {b}1 0 60000")
+	require.Equal(t, "one", p.do(2, "ASKING; GET {b}1"))
+}
+
 func TestUnsettledSlotKeepsADifferentCopy(t *testing.T) {
 	p := openSyncSlot(t)
 	long := "{b}" + strings.Repeat("x", 100_000)

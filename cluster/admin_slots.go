@@ -145,9 +145,19 @@ func (m *Machine) MigratesAtomically(s slots.Slot, from, to string, keys int, te
 	if open || strayKeys || m.sync.starting != 0 {
 		return false
 	}
+	return tenant || m.needsAtomic(s, source, target) || source == m.self && m.prefersAtomic(s, target)
+}
+
+func (m *Machine) needsAtomic(s slots.Slot, source, target *node) bool {
 	archiving := (source.rec.Capabilities | target.rec.Capabilities).Has(capArchiving)
-	refusal := cmp.Or(m.cfg.checkUnpinned(s), m.sync.checkKeyByKey(source, target))
-	return tenant || archiving || refusal != nil || source == m.self && m.prefersAtomic(s, target)
+	return archiving || cmp.Or(m.cfg.checkUnpinned(s), m.sync.checkKeyByKey(source, target)) != nil
+}
+
+// MayFallBack reports whether a slot of this node, without a tenant, may migrate key by key after the atomic migration
+// that MigratesAtomically chose has failed.
+func (m *Machine) MayFallBack(s slots.Slot, to string) bool {
+	target := m.nodes[to]
+	return target != nil && m.bound[s] == m.self && !m.needsAtomic(s, m.self, target) && !m.hasLeftovers(s)
 }
 
 // prefersAtomic reports whether a slot of this node could migrate key by key, but not as safely.

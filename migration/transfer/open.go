@@ -187,7 +187,7 @@ type openReply struct {
 
 const (
 	errNoAnswer = cluster.Error("TRYAGAIN A side of the migration does not respond. Check CLUSTER NODES, and repeat " +
-		"the command when it is back or has failed over")
+		"the command when it is back or has failed over. If it is gone for good, first run CLUSTER FORGET for it")
 	errBadCall = cluster.Error("ERR The other side of the migration does not understand the request")
 )
 

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"maps"
+	"math"
 	"math/rand/v2"
 	"time"
 
@@ -174,9 +175,9 @@ func copyName(key []byte) (name []byte, hashed bool) {
 	return sum[:], true
 }
 
-// valueDigest includes hash fields that have expired, so that it does not depend on the time.
+// valueDigest leaves out hash fields with a TTL, because the two sides remove them at different times.
 func valueDigest(p *keyspace.Part, e keyspace.Entry) uint64 {
-	summary := digest.OfValue(p.Space(), core.ValueOf(e), 0)
+	summary := digest.OfValue(p.Space(), core.ValueOf(e), math.MaxInt64)
 	return summary.Sum()
 }
 

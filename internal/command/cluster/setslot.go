@@ -158,13 +158,26 @@ func (c *setSlotCall) migrating() error {
 		return err
 	case atomic:
 		c.C.Flags |= core.ClientMigratedSlot
-		return c.migrator.MigrateSlot(c.slot, c.id)
+		if err := c.migrator.MigrateSlot(c.slot, c.id); err == nil || !c.mayFallBack() {
+			return err
+		}
+		c.C.Flags &^= core.ClientMigratedSlot
 	}
 	return c.patiently(func() error {
 		return c.change(func(m *cluster.Machine, now time.Duration) error {
 			return m.SetSlotMigrating(now, c.slot, c.id)
 		})
 	})
+}
+
+// mayFallBack is true for a target's first slot, which migrates atomically only if it can.
+func (c *setSlotCall) mayFallBack() bool {
+	var may bool // Do returns early when the node stops
+	err := c.Env.Cluster.Do(func(m *cluster.Machine, _ time.Duration) error {
+		may = m.MayFallBack(c.slot, c.id)
+		return nil
+	})
+	return err == nil && may && !holdsPinnedTenant(c.Ctx, c.slot)
 }
 
 // importing marks the slot. If it went away moments ago, as with one reshard after another, its old keys are deleted
