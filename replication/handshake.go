@@ -197,6 +197,8 @@ func (h handshake) introduce(o *HandshakeOptions) error {
 		case err != nil:
 			return err
 		case !strings.HasPrefix(line, "-"):
+		case o.Failover && strings.HasPrefix(line, "-NOAUTH"): // the target may close the connection before PSYNC
+			return h.fail("The failover target needs masterauth (reply: %s)", line)
 		case step == "version": // Redis does not have that option
 			h.refusedVersion = strings.HasPrefix(line, "-ERR Unrecognized")
 		case step == "AUTH":

@@ -118,6 +118,8 @@ func TestHandshake(t *testing.T) {
 			"!Master did not reply to PSYNC, will try later\n", ""},
 		{"failover", HandshakeOptions{Ask: ask, Failover: true}, introed + "+CONTINUE " + idB + "\r\n", Answer{Kind: AnswerContinue, ID: idB, Offset: 10}, "", "",
 			"*4\r\n$5\r\nPSYNC\r\n$40\r\n" + idA + "\r\n$2\r\n11\r\n$8\r\nFAILOVER\r\n"},
+		{"failover without a password", HandshakeOptions{Ask: ask, Failover: true}, "-NOAUTH x\r\n-NOAUTH x\r\n",
+			Answer{}, "The failover target needs masterauth (reply: -NOAUTH x)", "", ""},
 		{"failover refused", HandshakeOptions{Ask: ask, Failover: true}, introed + "-ERR no\r\n", Answer{}, "The failover target refused PSYNC (reply: -ERR no)", "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
