@@ -132,7 +132,8 @@ func TestExecAfterTheSlotMoved(t *testing.T) {
 
 // TestSlotOnTheMove: ASK from the source, ASKING at the target, TRYAGAIN for
 // several keys, and for transactions alike.
-// The open slot is held until the in-sync replicas know of it. A successor could not find the keys behind an earlier ASK.
+// The open slot is held until the in-sync replicas know of it. A successor could not find the keys behind an earlier
+// ASK.
 func TestHeldSlotRedirectsNoQueuedCommand(t *testing.T) {
 	n := startNode(t, !haveLoops, allSlots...)
 	slot, held := slots.Of([]byte("a")), new(slots.Set)

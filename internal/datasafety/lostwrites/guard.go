@@ -144,7 +144,7 @@ func (g *Guard) Loaded(f Files, changes int64) {
 	if at := g.record.index(f.ReplID); complete && at >= 0 && !g.record.Streams[at].Crashed {
 		g.complete = f.ReplID
 	}
-	g.record.crash(f.ReplID, f.Offset, complete)
+	g.record.crash(f, complete)
 	g.awaited = map[string]bool{}
 	for _, addr := range g.record.Replicas {
 		g.seen[addr] = g.loadedAt

@@ -77,6 +77,16 @@ func TestRecoveryEndsWhenNoReplicaIsAhead(t *testing.T) {
 	require.Equal(t, Serving, n.Status().State)
 }
 
+// A replica that has synchronized after the save knows only that its data ends there.
+func TestPingsAfterASaveAreNoLostWrites(t *testing.T) {
+	n := newNode(t)
+	n.Attach("r:2", replication.NewIdentity(idA), 114)
+	n.review()
+	n.start(Files{ReplID: idA, Offset: 100})
+	require.False(t, n.psync(2, idA, 114))
+	require.True(t, n.psync(1, idA, 115))
+}
+
 func TestPrimaryYieldsToTheNewestRunningReplica(t *testing.T) {
 	n := newNode(t)
 	n.start(Files{ReplID: idA, Offset: 100})
@@ -178,7 +188,7 @@ func FuzzRecord(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		r, err := parseRecord(text)
 		require.True(t, err == nil || len(r.Streams) == 0)
-		r.crash("a", 1, false)
+		r.crash(Files{ReplID: "a", Offset: 1}, false)
 		r.report(Replica{ReplID: "a", Offset: 2}, false)
 		g := Guard{record: r, Options: Options{Now: time.Now}}
 		require.Equal(t, len(r.Ahead) > 0, g.Status().State == Lost)

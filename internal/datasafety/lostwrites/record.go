@@ -54,9 +54,12 @@ func (r *record) hasCrashed() bool {
 	return slices.ContainsFunc(r.Streams, func(s stream) bool { return s.Crashed })
 }
 
-// addStream reports whether the ID is new.
+// addStream notes that the files have a stream up to kept, and reports whether its ID is new.
 func (r *record) addStream(id string, kept int64) bool {
-	if r.index(id) >= 0 {
+	if at := r.index(id); at >= 0 {
+		if s := &r.Streams[at]; !s.Crashed {
+			s.Kept = max(s.Kept, kept)
+		}
 		return false
 	}
 	r.Streams = appendBounded(r.Streams, stream{ID: id, Kept: kept})
@@ -69,15 +72,19 @@ func appendBounded[T any](list []T, v T) []T {
 
 // crash ends the streams at the position that the node has loaded. complete means that the files have every write
 // that the last process acknowledged.
-func (r *record) crash(id string, offset int64, complete bool) {
-	loaded := r.index(id)
+func (r *record) crash(f Files, complete bool) {
+	loaded := r.index(f.ReplID)
 	var incomplete []stream
 	for i, s := range r.Streams {
 		if !s.Crashed && (complete || i < loaded) {
 			continue
 		}
-		if i == loaded {
-			s.Kept = offset
+		switch {
+		case i != loaded:
+		case f.AOF:
+			s.Kept = f.Offset
+		default: // only PINGs may have followed the save
+			s.Kept = max(s.Kept, f.Offset)
 		}
 		s.Crashed = true
 		incomplete = append(incomplete, s)

@@ -205,7 +205,8 @@ func (s *Store) add(d Data, fill func(dir string) (bytes int64, err error)) (_ s
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, filemode.Dir)); err != nil {
 		return "", err
 	}
-	set := &Set{Reason: d.Reason, Rank: d.Rank, Kept: !d.Temporary, Temporary: d.Temporary}
+	temporary := d.Temporary || !s.clustered && s.cfg.IsCache() // it follows each empty restart of its primary
+	set := &Set{Reason: d.Reason, Rank: d.Rank, Kept: !temporary, Temporary: temporary}
 	if s.clustered {
 		set.End = d.End
 	}

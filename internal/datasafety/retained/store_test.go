@@ -168,6 +168,12 @@ func TestExpiryCountsAcrossRestarts(t *testing.T) {
 	}
 }
 
+func TestSetOfAStandaloneCacheExpires(t *testing.T) {
+	f := open(t, t.TempDir(), "--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru")
+	f.keep("data", Data{})
+	require.Positive(t, f.Current().ExpireTime())
+}
+
 func TestLastCopyOfAStandaloneNodeNeverExpires(t *testing.T) {
 	f := open(t, t.TempDir())
 	f.now = func() time.Time { return time.Now().Add(-10 * lifetime) }

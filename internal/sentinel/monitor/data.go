@@ -49,7 +49,7 @@ func (m *Machine) missingData(r *instance) string {
 		return "it is empty after an incomplete synchronization"
 	case !state.aof && offsetOf(r) < r.heldOffset: // An AOF does not restore the offset.
 		return "it has restarted with older data"
-	case r.group.primary.report.crash.replID != "" && !hasLostWrites(r):
+	case lacksLostWrites(r):
 		return "it lacks writes that the primary has lost and another replica has"
 	case m.isCatchingUp(r):
 		return "it has not caught up after a full resynchronization"

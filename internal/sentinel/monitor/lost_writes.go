@@ -27,11 +27,29 @@ func (c *crashRecovery) parseReplica(hostPort string) {
 	}
 }
 
+// lostOffset is how much a replica has of the stream in which the primary has lost writes, or -1.
+func lostOffset(r *instance) int64 {
+	id := r.group.primary.report.crash.replID
+	if id == "" || r.report.replID != id && r.report.previousReplID != id {
+		return -1
+	}
+	return r.report.primaryOffset
+}
+
 // hasLostWrites reports whether the primary has lost writes, and a replica has all of them.
 func hasLostWrites(r *instance) bool {
-	lost := &r.group.primary.report.crash
-	sameStream := r.report.replID == lost.replID || r.report.previousReplID == lost.replID
-	return lost.replID != "" && sameStream && r.report.primaryOffset >= lost.offset
+	return lostOffset(r) >= max(r.group.primary.report.crash.offset, 0)
+}
+
+// lacksLostWrites reports whether the primary has lost writes, and a replica has too few of them to replace it. If
+// only replicas with priority 0 have them all, it is enough to have the most among the others.
+func lacksLostWrites(r *instance) bool {
+	g := r.group
+	if g.primary.report.crash.replID == "" || hasLostWrites(r) {
+		return false
+	}
+	better := func(o *instance) bool { return o.report.priority != 0 && lostOffset(o) > lostOffset(r) }
+	return lostOffset(r) < 0 || !slices.ContainsFunc(g.replicas, hasLostWrites) || slices.ContainsFunc(g.replicas, better)
 }
 
 // yields reports whether the primary should be replaced for its lost writes. That includes the case that the replica

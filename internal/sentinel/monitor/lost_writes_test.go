@@ -77,6 +77,16 @@ func TestReplicaWithLostWritesIsPromoted(t *testing.T) {
 	}
 }
 
+func TestReplicaWithPriorityZeroIsNotAwaited(t *testing.T) {
+	w := withPreferredReplicaBehind(t)
+	w.nodes[1].priority = 0
+	w.run(20_000)
+	old := w.nodes[0]
+	old.crash()
+	require.True(t, w.runUntil(60_000, w.switched(0, old)))
+	require.True(t, w.nodes[2].writable())
+}
+
 func TestOperatorDecidesIfBothHaveWrites(t *testing.T) {
 	for name, promote := range map[string]func(w *world){
 		"SENTINEL FAILOVER": func(w *world) { require.Equal(t, "OK", w.sentinels[0].command("failover", "g0").Str) },
