@@ -224,11 +224,9 @@ func TestResetOfAReplicaBeforeItsPrimaryWithoutAMajority(t *testing.T) {
 			p.do(0, "SET {b} 1")
 			p.do(1, "FLUSHALL; "+reset)
 			p.do(2, "FLUSHALL; "+reset)
-			for _, i := range []int{3, 4, 5} {
-				p.do(i, reset)
-			}
+			p.do(3, reset)
 			p.do(0, "FLUSHALL; "+reset)
-			for i := range 6 {
+			for i := range p.nodes {
 				require.Contains(t, p.do(i, "CLUSTER INFO"), "cluster_known_nodes:1\r", "node %d", i)
 			}
 		})
