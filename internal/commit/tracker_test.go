@@ -78,7 +78,8 @@ func TestReplicaCatchesUpWithEarlierWrites(t *testing.T) {
 	require.EqualValues(t, 200, tr.Offset())
 	end = 300
 	tr.Progress(2 * time.Second)
-	require.Equal(t, []Progress{{Name: "a", Online: true, Stalled: time.Second}}, tr.Progress(3*time.Second))
+	require.Equal(t, []Progress{{Name: "a", Online: true, Stalled: time.Second, Silent: 2 * KeepAlive}},
+		tr.Progress(3*time.Second))
 	a.Acknowledge(300)
 	require.Equal(t, []Progress{{Name: "a", Online: true, CaughtUp: true}}, tr.Progress(4*time.Second))
 	a.Close()

@@ -49,7 +49,8 @@ func lacksLostWrites(r *instance) bool {
 		return false
 	}
 	better := func(o *instance) bool { return o.report.priority != 0 && lostOffset(o) > lostOffset(r) }
-	return lostOffset(r) < 0 || !slices.ContainsFunc(g.replicas, hasLostWrites) || slices.ContainsFunc(g.replicas, better)
+	known := lostOffset(r) >= 0 && slices.ContainsFunc(g.replicas, hasLostWrites)
+	return !known || slices.ContainsFunc(g.replicas, better)
 }
 
 // yields reports whether the primary should be replaced for its lost writes. That includes the case that the replica
