@@ -11,6 +11,7 @@ import (
 
 	"clusternode/internal/observe/info"
 	"clusternode/internal/testing/poll"
+	"clusternode/internal/testing/testrun"
 )
 
 // infoText asks for sections and returns the text as it came.
@@ -170,8 +171,9 @@ func TestInfoClients(t *testing.T) {
 // cheapHost panics in every method of info.Host that waits for the event loops or measures memory or health.
 type cheapHost struct{ info.Host }
 
-func (cheapHost) Stall() string           { return "" }
-func (cheapHost) Shutdown() (bool, int64) { return false, 0 }
+func (cheapHost) Stall() string            { return "" }
+func (cheapHost) SynchronousReplica() bool { return false }
+func (cheapHost) Shutdown() (bool, int64)  { return false, 0 }
 
 // Sentinels and clients poll these sections, so they must stay cheap.
 func TestInfoReadsOnlyWhatItShows(t *testing.T) {
@@ -256,4 +258,13 @@ func TestReportedVersion(t *testing.T) {
 	c.talk("HELLO;INFO server;LOLWUT", `"version" $"8.8.0"`, "redis_version:8.8.0", "ver. 8.8.0")
 	c.talk("CONFIG SET reported-redis-version 9.0.0;CONFIG SET reported-redis-version 7.2.4", "7.2.4, 8.8.0", "+OK")
 	c.talk("HELLO;INFO server", `"version" $"7.2.4"`, "redis_version:7.2.4")
+}
+
+func TestInfoShowsASynchronousReplicaAsReadOnly(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	for durability, want := range map[string]string{"sync": "slave_read_only:1", "async": "slave_read_only:0"} {
+		_, replica := startShardPair(t, "--cluster-durability", durability, "--replica-read-only", "no")
+		replica.eventually(t, want, "INFO", "replication")
+	}
 }

@@ -51,6 +51,7 @@ func (s *Server) handleInfo(x *core.Ctx) {
 // infoHost implements info.Host. The collector has the methods that ask the event loops.
 type infoHost struct{ *collector }
 
+func (h infoHost) SynchronousReplica() bool             { return h.s.isSynchronousReplica() }
 func (h infoHost) Stall() string                        { return h.s.stall() }
 func (h infoHost) UnsavedUsers() []string               { return h.s.access.Unsaved() }
 func (h infoHost) Health(isReplica bool) *health.Report { return h.s.health(isReplica) }

@@ -103,6 +103,8 @@ type Host interface {
 	Health(isReplica bool) *health.Report
 	// UnsavedUsers returns the names of the users that a restart would change. It may read files.
 	UnsavedUsers() []string
+	// SynchronousReplica reports whether the node is a replica of a synchronous shard, which refuses all writes.
+	SynchronousReplica() bool
 	// Stall returns why the node cannot execute commands, or "" if it can.
 	Stall() string
 	// Shutdown reports whether a shutdown is in progress, and how many milliseconds its current wait has left.

@@ -36,7 +36,9 @@ var replicationSection = section{Title: "Replication", Items: []item{
 		gauge("master_link_down_since_seconds", func(s *sample) int64 { return s.link().DownSince }).
 			When((*sample).isLinkDown),
 		gauge("slave_priority", (*sample).replicaPriority).As("slave_priority"),
-		flag("slave_read_only", func(s *sample) bool { return s.Config.Bool("replica-read-only") }),
+		flag("slave_read_only", func(s *sample) bool {
+			return s.Config.Bool("replica-read-only") || s.Host.SynchronousReplica()
+		}),
 		flag("replica_announced", func(s *sample) bool { return s.Config.Bool("replica-announced") }),
 		flag("replica_sync_no_room", func(*sample) bool { return true }).
 			When(func(s *sample) bool { return s.Link.Health().NoRoom }).
