@@ -114,7 +114,7 @@ func (s *Server) handlePublish(x *core.Ctx) {
 	var node *gossip.Node
 	if s.bus != nil {
 		node = s.bus.node
-	} else if !s.recovering() || s.repl.primary.ReplicaCount() > 0 { // sentinels publish during recovery too
+	} else if s.replicatesMessages() {
 		x.ForcePropagate() // in a cluster, replicas get the message over the bus
 	}
 	limited := quota.Joined() && !tenant.Pinned()
@@ -130,6 +130,12 @@ func (s *Server) handlePublish(x *core.Ctx) {
 		receivers = 1
 	}
 	x.W.Int(int64(receivers))
+}
+
+// replicatesMessages reports whether a standalone node puts PUBLISH into the stream. Without a backlog, only the AOF or
+// the write log would get it. Sentinels publish during recovery too.
+func (s *Server) replicatesMessages() bool {
+	return s.repl.Stream.HasBacklog() && (!s.recovering() || s.repl.primary.ReplicaCount() > 0)
 }
 
 // topicQuery returns the handler of a PUBSUB subcommand. It also tells a proxy whether subscriptions have moved lately.
