@@ -1,11 +1,15 @@
 package aof
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"clusternode/internal/vfs"
 )
 
 // LinkBase makes a finished base of a synced RDB file, by a hard link. Any goroutine may call it.
@@ -51,24 +55,119 @@ func (b *Base) describe() error {
 	return errors.Join(err, b.f.Sync())
 }
 
-// DropChangedBase takes the base out of the manifest if it is not the file that the log has adopted, and reports
-// whether it did. A linked base changes when a program overwrites its other name.
-func (l *Log) DropChangedBase() (dropped bool, err error) {
-	if l.m.Base == nil {
-		return false, nil
+// BaseLink is the base of a log on disk, which may be another name of an RDB file outside the log. A hard link keeps
+// its data when that file is replaced, but programs such as gzip refuse a file that has one. A symbolic link leaves
+// the file as it is, and is valid only while that file has the same content.
+//
+// No rewrite may end between FindBase and the last use of its result.
+type BaseLink struct {
+	fs   vfs.FS
+	file File
+	path string
+	temp string
+	sum  prefix
+}
+
+// FindBase returns the base that a manifest lists. It returns nil if there is none or the manifest cannot be read.
+func FindBase(f vfs.FS, dir, name string) *BaseLink {
+	l := &Log{fs: f, dir: dir, name: name, prefixes: map[string]prefix{}}
+	if l.readManifest() != nil || l.m.Base == nil {
+		return nil
 	}
 	base := *l.m.Base
-	f, err := l.fs.Open(l.Path(base))
+	return &BaseLink{f, base, l.Path(base), l.path(tempPrefix + name + ".relink"), l.m.prefixes[base.Name]}
+}
+
+// Is reports whether the base and path are the same file. b may be nil.
+func (b *BaseLink) Is(path string) bool { return b != nil && sameFile(b.path, path) }
+
+func sameFile(a, b string) bool {
+	first, _ := os.Stat(a) // nil is the same as no file
+	second, _ := os.Stat(b)
+	return os.SameFile(first, second)
+}
+
+// Symbolic reports whether the base is a symbolic link. b may be nil.
+func (b *BaseLink) Symbolic() bool {
+	if b == nil {
+		return false
+	}
+	_, err := os.Readlink(b.path)
+	return err == nil
+}
+
+// Lost reports whether the base is a link to path, and that file was removed or has other data now. b may be nil.
+func (b *BaseLink) Lost(path string) (bool, error) {
+	if !b.Symbolic() && !b.Is(path) {
+		return false, nil
+	}
+	matches, err := b.matches(b.path)
+	return !matches && err == nil, err
+}
+
+// matches reports whether the file at path has the size and the checksum that the manifest has for the base.
+func (b *BaseLink) matches(path string) (bool, error) {
+	f, err := b.fs.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
 	if err != nil {
 		return false, err
 	}
 	defer f.Close()
-	actual, err := readPrefix(base, f, l.sizes[base.Name])
-	if err != nil || actual == l.prefixes[base.Name] {
+	info, err := f.Stat()
+	if err != nil {
 		return false, err
 	}
-	m := l.m
-	m.Base = nil
-	err = l.save(m)
-	return err == nil, err
+	actual, err := readPrefix(b.file, f, info.Size())
+	return actual == b.sum, err
+}
+
+// ReferTo makes the base a symbolic link to path, if it is a hard link to that file. It also does so if the base is
+// missing and that file has its data, because some programs copy a directory without its symbolic links. b may be nil.
+func (b *BaseLink) ReferTo(path string) error {
+	if b == nil || b.Symbolic() {
+		return nil
+	}
+	if _, err := os.Lstat(b.path); errors.Is(err, fs.ErrNotExist) {
+		if matches, err := b.matches(path); !matches {
+			return err
+		}
+	} else if !b.Is(path) {
+		return nil
+	}
+	target, err := filepath.Rel(filepath.Dir(b.path), path) // so that a copy of the directory refers to its own file
+	if err != nil {
+		return err
+	}
+	return b.replace(os.Symlink, target)
+}
+
+// Pin turns a symbolic link into a hard link, so that the file that it refers to can be replaced. b may be nil.
+func (b *BaseLink) Pin() error {
+	if !b.Symbolic() {
+		return nil
+	}
+	target, err := filepath.EvalSymlinks(b.path)
+	if err != nil {
+		return err
+	}
+	return b.replace(os.Link, target)
+}
+
+// replace makes the base a new link to target, atomically.
+func (b *BaseLink) replace(link func(target, name string) error, target string) error {
+	_ = os.Remove(b.temp) // a crash may have left it
+	defer os.Remove(b.temp)
+	if err := link(target, b.temp); err != nil {
+		return err
+	}
+	// A relative link leads elsewhere if one of the directories is itself a symbolic link.
+	if matches, err := b.matches(b.temp); !matches {
+		return cmp.Or(err, fmt.Errorf("%s does not have the data of %s", target, b.path))
+	}
+	if err := b.fs.Rename(b.temp, b.path); err != nil {
+		return err
+	}
+	return b.fs.SyncDir(filepath.Dir(b.path))
 }

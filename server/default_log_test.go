@@ -5,11 +5,13 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/aof"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/stallfs"
 	"clusternode/internal/testing/testrun"
@@ -51,6 +53,7 @@ func (n *restartable) requireBaseIsDump(t *testing.T) {
 	dump, err := os.Stat(n.dumpPath())
 	require.NoError(t, err)
 	require.True(t, os.SameFile(base, dump))
+	require.EqualValues(t, 1, dump.Sys().(*syscall.Stat_t).Nlink, "gzip refuses a file with another link")
 }
 
 func TestDefaultLogSurvivesACrash(t *testing.T) {
@@ -105,6 +108,7 @@ func TestDefaultLogHasTheKeysThatExpiredBeforeTheStart(t *testing.T) {
 func TestOperatorOverridesTheDefaultLog(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
+	const partial = "no base"
 	// Each case gets a node whose RDB file has the key "saved", and backups of that file and of an older one.
 	for name, c := range map[string]struct {
 		act            func(t *testing.T, n *restartable, older, last []byte)
@@ -116,16 +120,28 @@ func TestOperatorOverridesTheDefaultLog(t *testing.T) {
 		"removed": {func(t *testing.T, n *restartable, _, _ []byte) {
 			n.s.Close()
 			require.NoError(t, os.Remove(n.dumpPath()))
-		}, ":0", ":3"},
+		}, ":0", partial},
 		"renamed over": {func(t *testing.T, n *restartable, older, _ []byte) {
 			n.s.Close()
 			require.NoError(t, os.WriteFile(n.dumpPath()+".new", older, 0o600))
 			require.NoError(t, os.Rename(n.dumpPath()+".new", n.dumpPath()))
-		}, ":1", ":3"},
+		}, ":1", partial},
 		"overwritten": {func(t *testing.T, n *restartable, older, _ []byte) {
 			n.s.Close()
 			require.NoError(t, os.WriteFile(n.dumpPath(), older, 0o600))
-		}, ":1", ":1"},
+		}, ":1", partial},
+		"SHUTDOWN NOSAVE, then overwritten": {func(t *testing.T, n *restartable, older, _ []byte) {
+			n.shutDown(t, ShutdownFlags{NoSave: true})
+			require.NoError(t, os.WriteFile(n.dumpPath(), older, 0o600))
+		}, ":1", partial},
+		"restored with its times": {func(t *testing.T, n *restartable, _, _ []byte) {
+			n.s.Close()
+			n.shell(t, "cp -p dump.rdb backup; cp -p backup dump.rdb")
+		}, ":2", ":3"},
+		"restored, then chown": {func(t *testing.T, n *restartable, _, _ []byte) {
+			n.s.Close()
+			n.shell(t, "cp dump.rdb backup; cp backup dump.rdb; chown -R $(id -u) .")
+		}, ":2", ":3"},
 		"restored from the last save": {func(t *testing.T, n *restartable, _, last []byte) {
 			n.s.Close()
 			require.NoError(t, os.WriteFile(n.dumpPath(), last, 0o600))
@@ -146,7 +162,11 @@ func TestOperatorOverridesTheDefaultLog(t *testing.T) {
 			c.act(t, n, backups[0], backups[1])
 			n.start(t)
 			require.Equal(t, c.keys, n.do("DBSIZE"))
-			require.Equal(t, c.retained, n.retainedKeys(t, "yes"))
+			if c.retained == partial {
+				n.requireSetWithoutBase(t)
+			} else {
+				require.Equal(t, c.retained, n.retainedKeys(t, "yes"))
+			}
 			require.Equal(t, "+OK", n.do("SET", "newest", "1"))
 			crashAndStart(t, n)
 			require.Equal(t, ":1", n.do("EXISTS", "later", "newest"))
@@ -196,7 +216,7 @@ func TestDefaultLogFollowsCommands(t *testing.T) {
 		for _, command := range []string{"SET saved 1", "SAVE", "SET dropped 1", "DEBUG RELOAD NOSAVE"} {
 			require.Equal(t, "+OK", n.do(strings.Fields(command)...))
 		}
-		n.awaitLog(t)
+		n.requireBaseIsDump(t) // so there is no time without a base
 		require.Equal(t, "+OK", n.do("SET", "later", "1"))
 		crashAndStart(t, n)
 		require.Equal(t, ":2", n.do("DBSIZE"))
@@ -345,6 +365,9 @@ func TestImportedKeysSurviveNosave(t *testing.T) {
 	migrateAtomically(t, source, target, "b")
 	crashAndStart(t, target)
 	target.shutDown(t, ShutdownFlags{NoSave: true, Now: true})
+	base := aof.FindBase(vfs.OS, filepath.Join(target.importLog(), "appendonlydir"), "appendonly.aof")
+	require.NotNil(t, base)
+	require.False(t, base.Symbolic(), "release 0.6.0 may continue the log")
 	target.start(t)
 	target.eventually(t, `$"saved"`, "GET", "b")
 

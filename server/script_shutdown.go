@@ -14,6 +14,7 @@ import (
 // shutDownDuringScript is SHUTDOWN NOSAVE without the global lock, which the script blocks.
 func (s *Server) shutDownDuringScript() {
 	s.log.Warning("User requested shutdown while a script is busy. Its writes are discarded.")
+	s.snaps.FreezeFiles(true)
 	s.repl.lost.ShutDown()
 	s.net.listeners.Close() // before the connection that sent SHUTDOWN
 	go s.Close()

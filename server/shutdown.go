@@ -175,7 +175,9 @@ func (run *shutdownRun) carry() {
 		}
 		s.life.leaving.mu.Lock()
 		s.life.leaving.run = nil
-		s.snaps.FreezeFiles(false)
+		if !s.ending() { // NOSAVE during a script closes the node without this shutdown
+			s.snaps.FreezeFiles(false)
+		}
 		s.life.leaving.mu.Unlock()
 		if s.bus != nil {
 			s.bus.topologyChanged() // a promotion waits while the node is exiting

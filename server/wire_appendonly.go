@@ -131,6 +131,7 @@ func (s *Server) bindAOF() {
 	s.aof.writeLog.Init(appendonly.WriteLogOptions{
 		Options: o,
 		AOF:     &s.aof.AOF,
+		Changes: s.changesNow,
 		Retain:  func(d retained.Data) { s.repl.link.Retained().Keep(d) },
 		Importing: func() bool {
 			if s.bus == nil {

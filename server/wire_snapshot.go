@@ -68,8 +68,11 @@ func (d dumpFiles) Save() error {
 func (d dumpFiles) Reload(flush, merge bool) error {
 	defer d.s.life.watchdog.FileIO()()
 	err := d.s.snaps.Reload(flush, merge)
-	if err == nil || !flush { // without a flush, some keys may have been added before an error
+	switch {
+	case !flush: // some keys may have been added even before an error
 		d.s.aof.writeLog.Reset("")
+	case err == nil:
+		d.s.aof.writeLog.Reloaded()
 	}
 	return err
 }

@@ -20,7 +20,8 @@
 //     proof_boot.go and proof_shutdown.go have the proofs that need no appendfsync always.
 //   - load.go, reload.go: reading and checking the files; tail.go: reading them again for the archive.
 //   - write_log.go: the AOF that belongs to the RDB file, by default or during an import. write_log_*.go have its
-//     files, its start, saves, imports and periodic work. linked_base.go makes an RDB file its base.
+//     files, its start, saves, imports, periodic work, and the changes that other programs make to the RDB file.
+//     linked_base.go makes an RDB file its base.
 //
 // Lock order: WriteLog.mu, AOF.switching, Writer.mu, AOF.mu.
 // Writer.mu is held during I/O; workers only try it, and hold no slot lock then. AOF.mu is a short mutex that may be

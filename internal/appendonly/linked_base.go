@@ -8,7 +8,7 @@ import (
 	"clusternode/replication"
 )
 
-// An RDB file that exists anyway can be a base, by a hard link. That is a rewrite without a snapshot of its own.
+// An RDB file that exists anyway can be a base, by a link. That is a rewrite without a snapshot of its own.
 
 func (a *AOF) newLinkedRewrite(w *Writer, at snapshot.Start) *aofRewrite {
 	return &aofRewrite{

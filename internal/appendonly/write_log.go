@@ -3,6 +3,7 @@ package appendonly
 import (
 	"cmp"
 	"errors"
+	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -20,7 +21,7 @@ import (
 // write_log_files.go says so. A node runs it for one of two reasons:
 //
 //   - It has the default persistence. The log then stands in for the AOF: replies and acknowledgements wait for it.
-//     The RDB file is its base, by a hard link, so each save also rewrites the log.
+//     The RDB file is its base, by a link, so each save also rewrites the log.
 //   - It has only save rules, and imports slots. The log then lasts until the next save, and nothing waits for it.
 
 // WriteLogOptions are what a WriteLog needs. Options are those of the node's AOF.
@@ -30,6 +31,8 @@ type WriteLogOptions struct {
 	AOF *AOF
 	// Importing reports whether the node has a slot that it imports. It is called under the gate too.
 	Importing func() bool
+	// Changes returns a counter of the changes of the data. It must not wait.
+	Changes func() int64
 	// Retain keeps the files of a log that the node does not load.
 	Retain func(retained.Data)
 }
@@ -48,6 +51,8 @@ type WriteLog struct {
 	serving atomic.Bool            // the load at the start is over
 	shared  atomic.Bool            // another process has the log of the same RDB file
 	ticking atomic.Bool            // a goroutine of Tick is running
+	// displaced means that another program has written the RDB file, so that a start would load that instead.
+	displaced atomic.Bool
 	// turns counts the increments that saves have begun since one of them last became the base.
 	turns atomic.Int64
 
@@ -61,6 +66,7 @@ type WriteLog struct {
 	failure  error            // guarded by mu: why the last file was stopped
 	size     int64            // guarded by mu: of the files, when they were stopped
 	saved    int64            // guarded by mu: the stream offset at which the RDB file ends, or noOffset
+	changes  int64            // guarded by mu: o.Changes when the RDB file was last seen unchanged
 	retry    logRetry         // guarded by mu
 }
 
@@ -94,7 +100,7 @@ func (l *WriteLog) DefaultStats() (protects bool, size int64) {
 	if a == nil {
 		return false, 0
 	}
-	return l.counts.Load() && a.HoldsReplies(), a.size.Load()
+	return l.counts.Load() && !l.displaced.Load() && a.HoldsReplies(), a.size.Load()
 }
 
 // isDefault reports whether the log should run all the time.
@@ -158,6 +164,9 @@ func (l *WriteLog) begin(files *logFiles, from *replication.Cursor) error {
 
 // create makes the directory of files, and an AOF for it. The caller holds mu.
 func (l *WriteLog) create(files *logFiles) (*AOF, error) {
+	if l.files == files && files.baseLost() {
+		l.remove()
+	}
 	if err := l.claim(files); err != nil {
 		return nil, err
 	}
@@ -174,8 +183,9 @@ func (l *WriteLog) claim(files *logFiles) error {
 		return err
 	}
 	if files.everCounted() {
+		files.useExistingNames()
 		l.retain(files, "the node has begun another write log in the same directory")
-		if err := files.unlist(); err != nil {
+		if err := errors.Join(files.unlist(), os.RemoveAll(files.sub)); err != nil {
 			files.unlock()
 			return err
 		}
@@ -204,9 +214,8 @@ func (l *WriteLog) use(files *logFiles) (*AOF, error) {
 		return nil, err
 	}
 	o.Config.Note("appendonly", "yes")
-	for _, name := range []string{"appenddirname", "appendfilename"} {
-		o.Config.Note(name, l.o.Config.String(name))
-	}
+	o.Config.Note("appenddirname", filepath.Base(files.sub))
+	o.Config.Note("appendfilename", files.name)
 	o.Host, o.Archive, o.FlushSleep = logHost{o.Host}, noArchive{}, new(atomic.Int64)
 	o.ProofPath = ""
 	a := new(AOF)
@@ -237,7 +246,8 @@ func (l *WriteLog) check() {
 	case a.Lag() > aofBehind:
 		err = errors.New("the disk is too slow for the write load")
 	case !l.counts.Load() && a.HoldsReplies():
-		err = l.files.supersede(l.imports.Load(), l.files.dump)
+		err = l.bindToDump()
+		l.changes = l.o.Changes()
 		l.counts.Store(err == nil)
 		l.baseTook = time.Since(l.started)
 	}
@@ -303,7 +313,12 @@ func (l *WriteLog) Close() {
 	l.stop(errtext.ErrStopping)
 	defer l.setFiles(nil)
 	switch {
-	case l.files == nil, !l.serving.Load(), l.imports.Load():
+	case l.files == nil, !l.serving.Load():
+	case l.imports.Load():
+		// Release 0.6.0 would continue the log, and replace the RDB file without regard to a symbolic link.
+		if valid, _ := l.files.supersedes(); valid && l.files.base().Symbolic() && l.pinBase() == nil {
+			_ = l.files.supersede(true, "") // the earlier list is valid too
+		}
 	case l.saved == l.o.Repl.Stream.Offset(), !l.o.Snapshots.HasSaveRules():
 		l.remove()
 	case l.o.Snapshots.FilesFrozen(): // SHUTDOWN NOSAVE

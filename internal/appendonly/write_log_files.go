@@ -2,7 +2,6 @@ package appendonly
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -10,9 +9,8 @@ import (
 	"strings"
 	"syscall"
 
-	"golang.org/x/sys/unix"
-
 	"clusternode/aof"
+	"clusternode/internal/datasafety/retained"
 	"clusternode/internal/sys/filemode"
 	"clusternode/internal/vfs"
 )
@@ -20,7 +18,7 @@ import (
 // The directory of a write log is laid out like dir. Its file "supersedes" has the fingerprints of the RDB files
 // whose data the log has too: the present one and, during a save, the next. Any other RDB file comes from an operator,
 // a full resynchronization or an earlier release, and a start loads that file instead of the log. The list is empty
-// after SHUTDOWN NOSAVE.
+// after SHUTDOWN NOSAVE. write_log_stamp.go describes its other words.
 //
 // Release 0.6.0 loads the same directory, ignores the other words of the list, and does not write them back.
 
@@ -39,8 +37,9 @@ type logFiles struct {
 	sub  string // the path of the AOF directory in dir
 	name string // appendfilename
 
-	locked *os.File // dir, if this process has its lock
-	words  []string // of the list, as far as they describe RDB files
+	locked *os.File  // dir, if this process has its lock
+	words  []string  // of the list, as far as they describe RDB files
+	listed fileState // the RDB file, when the list was last written for it alone
 }
 
 // at returns the files that belong to another RDB file.
@@ -88,18 +87,33 @@ func (f *logFiles) everCounted() bool {
 	return f.exist() && !errors.Is(err, fs.ErrNotExist)
 }
 
-// supersede records that the log has the data of these RDB files, and of no others.
-func (f *logFiles) supersede(imports bool, paths ...string) error {
-	var words []string
-	for _, path := range paths {
-		id, err := vfs.Fingerprint(f.fs, path)
-		if err != nil {
+// useExistingNames makes f name the files that the directory has, even if appendfilename or appenddirname has changed.
+func (f *logFiles) useExistingNames() {
+	sub, name := retained.LogNames(f.dir, filepath.Base(f.sub), f.name)
+	f.sub, f.name = filepath.Join(f.dir, sub), name
+}
+
+// supersede records that the log has the data of the RDB file, and of the file next unless that is "".
+func (f *logFiles) supersede(imports bool, next string) error {
+	dump := stateOf(f.dump)
+	id, err := vfs.Fingerprint(f.fs, f.dump)
+	if err != nil {
+		return err
+	}
+	words := []string{id, f.modifiedStamp(dump)}
+	if next == "" {
+		words = append(words, f.changedStamp(dump))
+	} else { // its rename will set the change time
+		if id, err = vfs.Fingerprint(f.fs, next); err != nil {
 			return err
 		}
-		words = append(words, id, f.anchor()+stamp(path))
+		words = append(words, id, f.modifiedStamp(stateOf(next)))
 	}
 	f.words = words
-	return f.writeList(imports)
+	if err = f.writeList(imports); err == nil && next == "" {
+		f.listed = dump
+	}
+	return err
 }
 
 // writeList repeats the last supersede.
@@ -109,24 +123,6 @@ func (f *logFiles) writeList(imports bool) error {
 		text += noImportsWord + "\n"
 	}
 	return vfs.Replace(f.fs, f.dir, f.list()+".tmp", f.list(), []byte(text))
-}
-
-// A backup of the last save has the same fingerprint, but an operator who restores it wants the later writes undone.
-// So the list also has the stamp of the RDB file. A copy of the whole directory changes that too, so a stamp counts
-// only with the same anchor: the identity of the AOF's lock file, which is never written.
-
-func (f *logFiles) anchor() string {
-	var st unix.Stat_t
-	if unix.Stat(filepath.Join(f.sub, f.name+".lock"), &st) != nil {
-		return "unknown@"
-	}
-	return fmt.Sprintf("%d.%d@", st.Ino, st.Ctim.Nano())
-}
-
-func stamp(path string) string {
-	var st unix.Stat_t
-	_ = unix.Stat(path, &st) // a missing file has zeros
-	return fmt.Sprintf("%d.%d", st.Ino, st.Mtim.Nano())
 }
 
 func (f *logFiles) readList() ([]string, error) {
@@ -140,9 +136,11 @@ func (f *logFiles) supersedes() (bool, error) {
 		return false, err
 	}
 	words, err := f.readList()
-	anchor := f.anchor()
-	inPlace := slices.ContainsFunc(words, func(word string) bool { return strings.HasPrefix(word, anchor) })
-	return !inPlace || slices.Contains(words, anchor+stamp(f.dump)), err
+	if err != nil || f.restored(words) {
+		return false, err
+	}
+	lost, err := f.base().Lost(f.dump)
+	return !lost && err == nil, err
 }
 
 // hasImports reports whether the log may have imported keys that the RDB file lacks.
@@ -165,18 +163,18 @@ func (f *logFiles) revoked() bool {
 	return err == nil && size == 0
 }
 
-// dropOverwrittenBase takes the base out of the log if it is the RDB file, and a program has overwritten that.
-func (f *logFiles) dropOverwrittenBase() (dropped bool, err error) {
-	log, err := aof.Open(f.fs, f.sub, f.name)
-	if err != nil || len(log.Files()) == 0 {
-		return false, err
+// base returns nil if the log has none.
+func (f *logFiles) base() *aof.BaseLink { return aof.FindBase(f.fs, f.sub, f.name) }
+
+// baseLost reports whether the base was the RDB file, and that has been replaced or removed.
+func (f *logFiles) baseLost() bool {
+	base := f.base()
+	if lost, _ := base.Lost(f.dump); lost || !base.Symbolic() { // whoever reads the base reports an error
+		return lost
 	}
-	base := log.Files()[0]
-	dump, err := os.Stat(f.dump)
-	if err != nil || !isSameFile(dump, log.Path(base)) {
-		return false, nil
-	}
-	return log.DropChangedBase()
+	// Under rdbchecksum no, only the fingerprint distinguishes two files of the same size.
+	listed, err := vfs.ListsFingerprint(f.fs, f.list(), f.dump)
+	return !listed && err == nil && !f.revoked()
 }
 
 // unlist removes the list, so that the log does not count.
@@ -201,10 +199,9 @@ func (f *logFiles) remove() error {
 
 // sizes returns the bytes of the RDB file, and those that deleting a log of this size would free.
 func (f *logFiles) sizes(log int64) (dump, own int64) {
-	var st unix.Stat_t
-	_ = unix.Stat(f.dump, &st) // a missing file has no size
-	if st.Nlink > 1 {
-		return st.Size, max(log-st.Size, 0)
+	dump, _ = f.fs.Size(f.dump) // a missing file has no size
+	if f.base().Is(f.dump) {
+		return dump, max(log-dump, 0)
 	}
-	return st.Size, log
+	return dump, log
 }

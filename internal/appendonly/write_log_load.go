@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"time"
 
-	"clusternode/config"
 	"clusternode/internal/datasafety/retained"
 	"clusternode/replication"
 )
@@ -41,9 +40,13 @@ func (l *WriteLog) Open() (*Load, error) {
 	}
 	load, err := a.Open()
 	if err == nil && load.Empty() {
-		err = fmt.Errorf("the write log in %s has no files: remove it to start from the RDB file", files.dir)
+		err = errors.New("the write log has no manifest")
 	}
-	return load, err
+	if err != nil {
+		return nil, fmt.Errorf("%w. Put the missing or damaged file back. To start from the RDB file instead, and lose "+
+			"the writes since the last save, move %s away", err, files.dir)
+	}
+	return load, nil
 }
 
 // find takes over the files of an earlier process, and reports whether that has relied on them. The caller holds mu.
@@ -57,11 +60,16 @@ func (l *WriteLog) find(files *logFiles) bool {
 			"last save. Give each node its own dir or dbfilename", files.dir)
 		return false
 	}
+	files.useExistingNames()
 	l.setFiles(files)
 	if !files.everCounted() {
 		l.remove()
+		return false
 	}
-	return l.files != nil
+	if base := files.base(); !base.Is(files.dump) {
+		_ = base.ReferTo(files.dump) // otherwise the load reports a missing base
+	}
+	return true
 }
 
 // Discard retains and deletes the log of an earlier process, at a start that does not load it. reason is as in
@@ -83,14 +91,15 @@ func (l *WriteLog) discard(reason string) {
 }
 
 func (l *WriteLog) retain(files *logFiles, reason string) {
-	switch dropped, err := files.dropOverwrittenBase(); {
-	case err != nil:
-		l.o.Log.Warning("Cannot check the base of the write log in %s: %v", files.dir, config.Reason(err))
-	case dropped:
-		reason += ". Its base was overwritten, so it has only the writes since the last save"
+	d := retained.Data{Format: retained.ImportLog, Rank: retained.Replaced(1, 0), Reason: reason, EndInFiles: true}
+	if files.baseLost() {
+		d.WithoutBase = true
+		d.Reason += ". They are only the commands since the last save, and cannot be restored without its RDB file"
 	}
-	rank := retained.Replaced(1, 0)
-	l.o.Retain(retained.Data{Format: retained.ImportLog, Rank: rank, Reason: reason, EndInFiles: true})
+	if d.WithoutBase || files.revoked() {
+		d.Rank, d.Discarded = retained.Leftover, true
+	}
+	l.o.Retain(d)
 }
 
 // BeforeDump is called before the RDB file is loaded at the start. The result, which may be nil, is for Start. It
@@ -178,6 +187,24 @@ func (l *WriteLog) Resynchronized() {
 	defer l.mu.Unlock()
 	l.stop(nil)
 	l.retry = logRetry{}
+	l.restartFromDump()
+}
+
+// Reloaded is Reset for data that DEBUG RELOAD has replaced with that of the RDB file.
+func (l *WriteLog) Reloaded() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	exact := l.counts.Load() // the stream had a reader, so the load has kept the expired keys
+	l.end()
+	if exact && l.isDefault() {
+		l.restartFromDump()
+	} else {
+		l.restart()
+	}
+}
+
+// restartFromDump is restart for a node whose data is that of the RDB file. The caller also holds the gate.
+func (l *WriteLog) restartFromDump() {
 	if files := l.home(); files.dump == l.locate().dump {
 		l.reportStart(files, l.begin(files, l.streamEnd()))
 	} else {

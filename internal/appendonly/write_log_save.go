@@ -73,8 +73,15 @@ func (s *logSave) Install(temp string, rename func() error) error {
 	complete, own := s.idle && s.begun == l.begun.Load(), s.path == l.files.dump
 	// The log may replace the new file at a start only if its fsync has covered all that the file has.
 	covers := own && (linked || a != nil && a.SavePosition() || !complete && l.reaches(temp))
+	covers = covers && (linked || !l.files.baseLost())
 	if covers {
-		err := l.files.supersede(l.imports.Load(), l.files.dump, temp)
+		var err error
+		if !linked {
+			err = l.pinBase()
+		}
+		if err == nil {
+			err = l.files.supersede(l.imports.Load(), temp)
+		}
 		if err != nil && !complete {
 			l.o.Log.Warning("Cannot record the new RDB file in %s: %v", l.files.dir, config.Reason(err))
 			return err
@@ -110,7 +117,8 @@ func (l *WriteLog) afterSave(s *logSave, own, complete, covers bool) {
 		l.retry.at = time.Time{}
 	case covers: // the old file can only return from a backup, and must then be loaded
 		l.saved = s.offset
-		_ = l.files.supersede(l.imports.Load(), s.path) // after an error, the list still has the new file
+		l.changes = l.o.Changes()
+		_ = l.bindToDump() // after an error, the list still has the new file
 	}
 }
 

@@ -36,7 +36,8 @@ func TestSaveThatTheImportLogDoesNotCoverEndsIt(t *testing.T) {
 	fs := stallfs.New()
 	n := newNode(t, fs, t.TempDir(), "appendonly", "no", "save", "3600 1")
 	var l WriteLog
-	l.Init(WriteLogOptions{Options: n.options, AOF: new(AOF), Importing: func() bool { return true }})
+	l.Init(WriteLogOptions{Options: n.options, AOF: new(AOF), Importing: func() bool { return true },
+		Changes: func() int64 { return 0 }})
 	t.Cleanup(l.Close)
 	release, err := l.BeginImport(true)
 	require.NoError(t, err)

@@ -56,6 +56,7 @@ func (l *WriteLog) tick(mayWrite bool) {
 		l.mu.Unlock()
 		return
 	}
+	l.followDump()
 	replace := l.followConfig()
 	imported := l.importsNeedSave()
 	l.mu.Unlock()

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"clusternode/aof"
@@ -37,16 +38,43 @@ type files struct {
 	snapshot string   // the RDB file or the base of the AOF; may be empty
 	names    []string // all but the manifest
 
+	// live means that the base of the import log is the node's RDB file.
+	live bool
+
 	manifestName string
 	manifest     []byte
 }
 
 // find lists the files. The error is fs.ErrNotExist if there are none.
 func (s *Store) find(format Format) (files, error) {
-	if format == ImportLog {
-		return s.findIn(s.cfg.Path("dbfilename")+ImportLogSuffix, AOF)
+	if format != ImportLog {
+		return s.findIn(s.cfg.String("dir"), format)
 	}
-	return s.findIn(s.cfg.String("dir"), format)
+	dump := s.cfg.Path("dbfilename")
+	dir := dump + ImportLogSuffix
+	aofDir, name := LogNames(dir, s.cfg.String("appenddirname"), s.cfg.String("appendfilename"))
+	f, err := findAOF(dir, aofDir, name)
+	f.live = f.snapshot != "" && sameFile(f.path(f.snapshot), dump)
+	return f, err
+}
+
+// LogNames returns the appenddirname and the appendfilename with which the import log in dir was written. They are
+// the given ones unless only others have a manifest.
+func LogNames(dir, aofDir, name string) (string, string) {
+	if exists(filepath.Join(dir, aofDir, aof.ManifestName(name))) {
+		return aofDir, name
+	}
+	subs, _ := vfs.OS.List(dir) // whoever opens the log reports an error
+	for _, sub := range subs {
+		names, _ := vfs.OS.List(filepath.Join(dir, sub))
+		for _, file := range names {
+			other, found := strings.CutSuffix(file, aof.ManifestName(""))
+			if found && slices.Contains(names, other+".lock") { // a temporary manifest has no lock file
+				return sub, other
+			}
+		}
+	}
+	return aofDir, name
 }
 
 func (s *Store) findIn(dir string, format Format) (f files, err error) {
@@ -57,8 +85,11 @@ func (s *Store) findIn(dir string, format Format) (f files, err error) {
 		_, err = os.Stat(f.path(f.snapshot))
 		return f, err
 	}
-	aofDir := s.cfg.String("appenddirname")
-	f.manifestName = filepath.Join(aofDir, aof.ManifestName(s.cfg.String("appendfilename")))
+	return findAOF(dir, s.cfg.String("appenddirname"), s.cfg.String("appendfilename"))
+}
+
+func findAOF(dir, aofDir, name string) (f files, err error) {
+	f.dir, f.manifestName = dir, filepath.Join(aofDir, aof.ManifestName(name))
 	if f.manifest, err = vfs.ReadFile(vfs.OS, f.path(f.manifestName), maxManifest); err != nil {
 		return f, err
 	}
@@ -77,7 +108,15 @@ func (s *Store) findIn(dir string, format Format) (f files, err error) {
 
 func (f files) path(name string) string { return filepath.Join(f.dir, name) }
 
-// linkInto links the files into dir, and returns their size.
+// increments returns the files without the snapshot. The manifest still lists that, so no program takes them for a
+// complete data set.
+func (f files) increments() files {
+	f.names = slices.DeleteFunc(slices.Clone(f.names), func(name string) bool { return name == f.snapshot })
+	f.snapshot, f.live = "", false
+	return f
+}
+
+// linkInto links the files into dir, and returns their size. It copies a live base, which cp would overwrite.
 func (f files) linkInto(dir string) (bytes int64, err error) {
 	if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, f.names[0])), filemode.Dir); err != nil {
 		return 0, err
@@ -91,7 +130,11 @@ func (f files) linkInto(dir string) (bytes int64, err error) {
 		if err != nil {
 			return 0, err
 		}
-		if err := os.Link(source, filepath.Join(dir, name)); err != nil {
+		add := os.Link
+		if f.live && name == f.snapshot {
+			add = copyFile
+		}
+		if err := add(source, filepath.Join(dir, name)); err != nil {
 			return 0, err
 		}
 		bytes += size
@@ -102,13 +145,29 @@ func (f files) linkInto(dir string) (bytes int64, err error) {
 	return bytes, err
 }
 
+func copyFile(from, to string) error {
+	source, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	return vfs.ReplaceBy(vfs.OS, filepath.Dir(to), to+".tmp", to, func(w io.Writer) error {
+		_, err := io.Copy(w, source)
+		return err
+	})
+}
+
 // linkedIn reports whether a set has these very files.
 func (f files) linkedIn(set *Set) bool {
 	return !slices.ContainsFunc(f.names, func(name string) bool {
-		live, _ := os.Stat(f.path(name)) // nil is the same as no file
-		kept, _ := os.Stat(filepath.Join(set.Dir, name))
-		return !os.SameFile(live, kept)
+		return !sameFile(f.path(name), filepath.Join(set.Dir, name))
 	})
+}
+
+func sameFile(a, b string) bool {
+	first, _ := os.Stat(a) // nil is the same as no file
+	second, _ := os.Stat(b)
+	return os.SameFile(first, second)
 }
 
 // linkSharedState adds the file from which restore learns the tenants of the keys.
@@ -117,7 +176,7 @@ func (s *Store) linkSharedState(dir string) {
 	_ = os.Link(path, filepath.Join(dir, filepath.Base(path))) // most nodes have none, and restore says what to do without it
 }
 
-// empty reports whether the files certainly have no key, and no command but PING.
+// empty reports whether the files certainly have no key, and no command that changes data.
 func (f files) empty() bool {
 	var empty bool
 	activity.File(func() {
@@ -150,13 +209,16 @@ func emptyFile(path string) bool {
 	}
 }
 
-// onlyPings reports whether an AOF is valid and has no other command but SELECT. The archive's marks are PINGs too.
+// onlyPings reports whether an AOF is valid and has no other command but SELECT and PUBLISH. The archive's marks are
+// PINGs too.
 func onlyPings(r *aof.Reader) bool {
 	only := true
 	r.Commands(func(command []byte, _ aof.Place) {
 		_, name, _ := bytes.Cut(command, []byte("\r\n"))
 		selects := bytes.HasPrefix(name, []byte("$6\r\nSELECT\r\n"))
-		only = only && (selects || bytes.HasPrefix(name, []byte("$4\r\nPING\r\n")))
+		const publish = "$7\r\nPUBLISH\r\n" // it has the client's spelling
+		publishes := bytes.EqualFold(name[:min(len(name), len(publish))], []byte(publish))
+		only = only && (selects || publishes || bytes.HasPrefix(name, []byte("$4\r\nPING\r\n")))
 	})
 	var commands []byte
 	var err error

@@ -112,6 +112,15 @@ func (s *Store) checkLinks(d Data, dir string, size int64) error {
 	})
 }
 
+// checkCopy refuses a set whose copy of the RDB file would leave no room for the next snapshot.
+func (s *Store) checkCopy(f files, dir string) error {
+	if !f.live {
+		return nil
+	}
+	size, _ := vfs.OS.Size(f.path(f.snapshot)) // the copy reports an error
+	return s.makeRoom(dir, func(total int64) int64 { return 2*size + reserve(total) })
+}
+
 // errNoRoom refuses a set. Its value is the free bytes of the disk.
 type errNoRoom int64
 

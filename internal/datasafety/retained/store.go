@@ -47,6 +47,10 @@ type Data struct {
 	Optional bool
 	// Temporary means that the shard has the correct version of the data, so the set expires although it differs.
 	Temporary bool
+	// Discarded means that an operator has given the data up, so the set is dismissed from the beginning.
+	Discarded bool
+	// WithoutBase means that the base of the import log is lost, so the set has only the increments.
+	WithoutBase bool
 
 	// End is where the data ends in the replication stream. It is zero if the data is not the result of that stream.
 	// EndInFiles makes Link read it from the files.
@@ -148,6 +152,9 @@ func (s *Store) Link(d Data) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
+		if d.WithoutBase || d.Discarded && f.live && f.increments().empty() { // the node goes on with a live base
+			f = f.increments()
+		}
 		if err != nil || f.empty() || slices.ContainsFunc(s.Sets(), f.linkedIn) {
 			return err
 		}
@@ -155,6 +162,9 @@ func (s *Store) Link(d Data) error {
 			d.End = f.end()
 		}
 		_, err = s.add(d, func(dir string) (int64, error) {
+			if err := s.checkCopy(f, dir); err != nil {
+				return 0, err
+			}
 			size, err := f.linkInto(dir)
 			if err != nil {
 				return 0, err
@@ -206,7 +216,10 @@ func (s *Store) add(d Data, fill func(dir string) (bytes int64, err error)) (_ s
 		return "", err
 	}
 	temporary := d.Temporary || !s.clustered && s.cfg.IsCache() // it follows each empty restart of its primary
-	set := &Set{Reason: d.Reason, Rank: d.Rank, Kept: !temporary, Temporary: temporary}
+	set := &Set{Reason: d.Reason, Rank: d.Rank, Kept: !temporary, Temporary: temporary, Dismissed: d.Discarded}
+	if d.Discarded {
+		set.since = s.now() // so review does not announce that it was dismissed
+	}
 	if s.clustered {
 		set.End = d.End
 	}
@@ -225,6 +238,13 @@ func (s *Store) add(d Data, fill func(dir string) (bytes int64, err error)) (_ s
 	}
 	others := slices.DeleteFunc(slices.Clone(s.Sets()), func(o *Set) bool { return o.Dir == set.Dir }) // an operator has just moved it
 	s.sets.Store(new(append(others, set)))
+	if d.Discarded {
+		report := s.log.Notice
+		if d.WithoutBase {
+			report = s.log.Warning
+		}
+		report("Earlier data files are retained in %s for up to 24 hours, because %s", set.Dir, set.Reason)
+	}
 	s.review(set)
 	return set.Dir, nil
 }
