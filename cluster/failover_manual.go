@@ -228,7 +228,8 @@ func (m *Machine) askPause(p *node) {
 }
 
 // HandOver asks the best replica to take this primary's place, and reports whether there
-// is one that can. Right after a promotion, that includes a node that is about to replicate this one.
+// is one that can. Right after a promotion, that includes a node that is about to replicate this one. It also
+// includes a replica that is about to join the in-sync set.
 func (m *Machine) HandOver(now time.Duration) bool {
 	m.at(now)
 	if !m.self.owner() || m.size < 2 && m.doc.primariesVote() {
@@ -238,7 +239,8 @@ func (m *Machine) HandOver(now time.Duration) bool {
 	if best == nil {
 		m.failover.successor = ""
 		return slices.ContainsFunc(m.order, func(n *node) bool {
-			return n.rec.Primary != m.self.id && m.mayFollow(n) && !n.fail && !n.rec.NoFailover
+			soon := n.rec.Primary != m.self.id && m.mayFollow(n) || m.sync.joinsSoon(n)
+			return soon && !n.fail && !n.rec.NoFailover
 		})
 	}
 	m.logf(LogNotice, "Asking replica %s to take over", best.label())

@@ -43,6 +43,17 @@ func (is *inSyncSet) electable(p *node) bool {
 	return !p.rec.sync.on() || holdsData && is.mayElect(is.self, p)
 }
 
+// joinsSoon reports whether a replica of this primary has its data, and is expected to join the in-sync set.
+func (is *inSyncSet) joinsSoon(n *node) bool {
+	i, set := n.incarnation(), &is.self.rec.sync
+	if !set.on() || set.members.has(i) || n.rec.Primary != is.self.id || n.rec.sync.leaving {
+		return false
+	}
+	hasData := is.progressOf(i).Online || n.pulse.offset.Load() > 0 && !n.loading && !n.copy.fromFiles
+	due := is.now >= n.rejoin.at || i.boot != n.rejoin.boot
+	return hasData && due && !is.unresponsive(i) && !is.doc.remote(n, is.self) && !is.doc.barred(n)
+}
+
 // allowsReceipts reports whether this node may acknowledge writes before it has applied them. A candidate may not,
 // because it can win only with an empty queue.
 func (is *inSyncSet) allowsReceipts() bool {

@@ -330,6 +330,17 @@ var syncSchedules = []struct {
 		s.run(time.Second)
 		require.True(s.t, p.m.self.owner())
 	}},
+	{"a primary that shuts down waits for a replica that is joining", 1, func(s *sim, p, r *simNode) {
+		s.crashWith(r, 1)
+		s.run(2 * time.Second)
+		s.start(r.i)
+		s.until(5*time.Second, "the link", func() bool { return p.m.sync.progressOf(r.m.self.incarnation()).Online })
+		s.call(p, func(m *Machine) { require.True(s.t, m.HandOver(s.now)) })
+		for end := s.now + 5*time.Second; !r.m.self.owner(); s.run(20 * time.Millisecond) {
+			require.Less(s.t, s.now, end)
+			s.call(p, func(m *Machine) { require.True(s.t, m.ContinueHandOver(s.now)) })
+		}
+	}},
 	{"a primary fails while a member loads a snapshot", 1, func(s *sim, p, r *simNode) {
 		s.crashWith(p, 1)
 		r.server.onlyOnDisk = true

@@ -208,6 +208,7 @@ func TestDataThatFitsOnlyCompressedSurvives(t *testing.T) {
 	for _, appendOnly := range []string{"no", "yes"} {
 		next := primary.again(t, false, compressing("--appendonly", appendOnly)...)
 		c := next.dial()
+		require.Equal(t, "+OK", c.do("REPLICAOF", "NO", "ONE"), "it need not wait for its former replicas")
 		require.Less(t, c.field("memory", "used_memory"), int64(twiceTheLimit*records.Size*3/4), appendOnly)
 		require.Zero(t, c.storeRecords(0, 1000))
 		c.requireRecords(twiceTheLimit)

@@ -83,8 +83,7 @@ func (n *node) awaitInfo(field, want string) {
 }
 
 func (n *node) replicate(primary *node) {
-	n.do("CLUSTER REPLICATE " + primary.id)
-	n.awaitInfo("master_link_status", "up")
+	require.NoError(n.t, testserver.Replicate(n, primary))
 }
 
 // move migrates a slot atomically, and waits until all nodes know.
