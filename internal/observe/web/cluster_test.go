@@ -152,6 +152,9 @@ func TestStateOfASynchronousCluster(t *testing.T) {
 func TestProblemsAreThoseOfCheck(t *testing.T) {
 	t.Parallel()
 	nodes := testserver.StartCluster(t, ours(t), 3, "--cluster-node-timeout", "2000")
+	for _, n := range nodes { // an open slot would keep the mode from starting
+		poll.Contains(t, "cluster_durability:sync", func() string { return do(t, n, "INFO", "replication").Str })
+	}
 	do(t, nodes[1], "ACL", "SETUSER", "<b>", "on")
 	do(t, nodes[0], "CLUSTER", "SETSLOT", "5", "MIGRATING", do(t, nodes[1], "CLUSTER", "MYID").Str)
 	do(t, nodes[1], "CLUSTER", "SETSLOT", "5", "IMPORTING", do(t, nodes[0], "CLUSTER", "MYID").Str)
