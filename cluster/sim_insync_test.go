@@ -332,9 +332,11 @@ var syncSchedules = []struct {
 	}},
 	{"a primary that shuts down waits for a replica that is joining", 1, func(s *sim, p, r *simNode) {
 		s.crashWith(r, 1)
-		s.run(2 * time.Second)
+		s.run(300 * time.Millisecond)
 		s.start(r.i)
-		s.until(5*time.Second, "the link", func() bool { return p.m.sync.progressOf(r.m.self.incarnation()).Online })
+		s.until(5*time.Second, "the link", func() bool {
+			return p.m.sync.progressOf(p.m.nodes[r.id()].incarnation()).Online
+		})
 		s.call(p, func(m *Machine) { require.True(s.t, m.HandOver(s.now)) })
 		for end := s.now + 5*time.Second; !r.m.self.owner(); s.run(20 * time.Millisecond) {
 			require.Less(s.t, s.now, end)
