@@ -64,8 +64,10 @@ type Cluster struct {
 	voters  int     // how many fixed voters there should be now
 	active  string  // the region that should be active now; "" without Standbys
 	tenants []Tenant
-	disks   hangingDisks // works only after holdSyncs
-	removed bool         // CLUSTER VOTERS REMOVE has excluded a node
+
+	toleratesOpenSlots bool         // for AwaitWhole, while a tool has yet to repair them
+	disks              hangingDisks // works only after holdSyncs
+	removed            bool         // CLUSTER VOTERS REMOVE has excluded a node
 }
 
 // Start starts a cluster, which lives until the end of the test, and returns when it is whole. If the test failed, everything that the

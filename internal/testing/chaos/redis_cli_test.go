@@ -165,7 +165,9 @@ func TestRedisCLIReshardIsDisturbed(t *testing.T) {
 			func(*exec.Cmd) { to.Replica().TakeOver("") },
 		} {
 			r.disturb(from, to, fault)
+			r.toleratesOpenSlots = true
 			r.AwaitWhole()
+			r.toleratesOpenSlots = false
 			r.must("fix", from.Primary().Addr, "--cluster-yes")
 			r.AwaitWhole()
 			r.must(reshardArgs(to.Primary(), from.Primary(), len(r.owned(to.Primary(), to.slots.First)))...)

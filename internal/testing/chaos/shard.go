@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"clusternode/internal/testing/poll"
@@ -124,8 +125,12 @@ func (n *Node) view() (owners []string, lack string) {
 				return nil, fmt.Sprintf("%s sees %s as %s", n, m.addr, trouble)
 			}
 		}
-		if m.slots != "" {
-			owners = append(owners, m.addr+" "+m.slots)
+		owned := m.slots
+		if n.c.toleratesOpenSlots {
+			owned, _, _ = strings.Cut(owned, "[")
+		}
+		if owned = strings.TrimSpace(owned); owned != "" {
+			owners = append(owners, m.addr+" "+owned)
 		}
 	}
 	if len(owners) != len(n.c.Shards) {
