@@ -186,9 +186,15 @@ func TestRedisExporter(t *testing.T) {
 	}
 }
 
-// clusterFields returns the names of the fields of CLUSTER INFO and INFO cluster.
+// clusterFields returns the names of the fields of CLUSTER INFO and INFO cluster, and cluster_durability if INFO
+// replication has it.
 func clusterFields(t *testing.T, s *testserver.Server) map[string]bool {
 	names := make(map[string]bool)
+	replication, err := s.Do("INFO", "replication")
+	require.NoError(t, err)
+	if strings.Contains(replication.Str, "\ncluster_durability:") {
+		names["cluster_durability"] = true
+	}
 	for _, args := range [][]string{{"CLUSTER", "INFO"}, {"INFO", "cluster"}} {
 		reply, err := s.Do(args...)
 		require.NoError(t, err)
