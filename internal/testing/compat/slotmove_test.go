@@ -18,6 +18,7 @@ import (
 // It keeps the CPUs busy and a migration has a time limit, so it does not run in parallel with other tests.
 func TestBulkMigrationWithRelease(t *testing.T) {
 	args := []string{"--cluster-allow-replica-migration", "no", "--repl-diskless-sync-delay", "0"}
+	args = append(args, "--cluster-durability", "async") // the default of the release
 	home := testserver.StartCluster(t, current(t), 1, args...)[0]
 	old := testserver.StartNodes(t, lastRelease.binary(t), 2, args...)
 	away, replica := old[0], old[1]
