@@ -165,6 +165,8 @@ func TestTLSOnlyClusterWithSeeds(t *testing.T) {
 	require.NotContains(t, ac.do("CLUSTER", "SHARDS"), `$"port"`)
 
 	_, rc := start("--cluster-seeds", "127.0.0.1:"+a.secure)
+	// A synchronous primary closes the connections of the reads that overlap its demotion.
+	poll.Contains(t, "master_link_status:up", func() string { return rc.do("INFO", "replication") })
 	rc.do("READONLY")
 	poll.Equal(t, `$"1"`, func() string { return rc.do("GET", "a") }, "the new node to replicate")
 
