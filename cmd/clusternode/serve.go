@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"clusternode/config"
 	"clusternode/internal/datasafety/damage/rejoin"
@@ -19,6 +20,8 @@ import (
 	"clusternode/internal/snapshot"
 	"clusternode/internal/sys/cpus"
 	"clusternode/internal/sys/daemon"
+	"clusternode/internal/sys/osproc"
+	"clusternode/internal/sys/preempt"
 	"clusternode/server"
 )
 
@@ -61,6 +64,11 @@ func runNode(cfg *config.Config, args []string) int {
 	}
 	defer n.removePIDFile()
 	n.greet(args, warnings)
+	idle := time.Second
+	if cfg.Bool("cluster-enabled") { // the bus wakes the process that often anyway
+		idle = osproc.WakeupPeriod
+	}
+	go preempt.Adapt(idle)
 	err = n.serveOrRejoin(func() error { return n.reload(workDir, args, stdin.Bytes()) })
 	var line *config.FileError
 	switch {

@@ -1,0 +1,8 @@
+//go:build !linux
+
+package preempt
+
+import "time"
+
+// Adapt does nothing on this system.
+func Adapt(time.Duration) {}
