@@ -99,7 +99,7 @@ func (c shardCopies) local() recency.Copy {
 	d, loaded := &c.data, c.files.loaded
 	history := d.History
 	// A primary without a replication stream stays at offset 0, so only its file tells whether it has data.
-	onlyFile := d.Offset == 0 && c.self.primary() && loaded.hasKeys && !c.self.rec.sync.on()
+	onlyFile := d.Offset == 0 && c.self.primary() && loaded.hasKeys
 	if onlyFile {
 		history = loaded.history
 	}
@@ -116,7 +116,7 @@ func (c shardCopies) local() recency.Copy {
 	case history == d.Next: // FLUSHALL during restart recovery is meant to empty the replicas too
 		own.Seen, own.Latest = maxPast+2, true
 	default: // the node knows the IDs of all its files, unless an older release has kept the list or the list is full
-		own.Restored = len(c.files.origins) > 0 && len(c.dataset.histories) < maxPast && !c.self.rec.sync.on()
+		own.Restored = len(c.files.origins) > 0 && len(c.dataset.histories) < maxPast && !c.files.unsaved
 	}
 	return own
 }

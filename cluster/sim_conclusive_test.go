@@ -165,6 +165,32 @@ func TestSimulationConclusiveProof(t *testing.T) {
 	}
 }
 
+// An operator stops a shard, and gives its primary the file of another server. The replicas keep their files.
+func TestSimulationRestoredFile(t *testing.T) {
+	testrun.Tier2(t)
+	eachSeed(t, func(t *testing.T, seed uint64) {
+		s := newLogSim(t, seed, 1+int(seed%2))
+		p := s.nodes[0]
+		shard := s.shardOf(p)
+		for _, n := range shard {
+			n.paused = s.now + 1
+		}
+		for _, n := range shard {
+			[]func(*simNode){s.kill, s.shutDown}[s.rand.IntN(2)](n)
+		}
+		s.clients.unchecked = true
+		foreign := simEntry{key: -1, history: 1 << 30}
+		p.files.log = []simEntry{foreign}
+		s.start(p.i)
+		s.powerUp()
+		s.until(conclusivePatience, "the restored data on all nodes", func() bool {
+			lacks := func(n *simNode) bool { return len(n.server.log) == 0 || n.server.log[0] != foreign }
+			return !slices.ContainsFunc(shard, lacks)
+		})
+		require.True(t, p.m.self.owner())
+	})
+}
+
 // TestSimulationKills ends all processes during other faults. One node of each shard stays away until the next round.
 func TestSimulationKills(t *testing.T) {
 	testrun.Tier2(t)

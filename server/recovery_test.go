@@ -204,9 +204,7 @@ func restoreByReplacingTheDump(t *testing.T, mode string) {
 	p, r := startShardPair(t, "--cluster-durability", mode)
 	require.Equal(t, "+OK", p.do("SET", "replaced", "v"))
 	require.Equal(t, ":1", p.do("WAIT", "1", "0"))
-	if mode == "async" { // the file of an in-sync replica would win, as it has acknowledged writes
-		require.Equal(t, "+OK", r.do("SAVE"))
-	}
+	require.Equal(t, "+OK", r.do("SAVE"))
 	r.s.Close()
 	p.s.Close()
 	require.NoError(t, os.Rename(source.s.cfg.Path("dbfilename"), p.s.cfg.Path("dbfilename")))

@@ -62,7 +62,9 @@ func (s Shard) assess() (list []*candidate) {
 		remote := s.Synchronous && c.Standby && (!c.Member || c.Former)
 		list = append(list, &candidate{Copy: c, needsOperator: c.Defect != Sound || remote})
 	}
-	proven := only(list, func(c *candidate) bool { return c.proves() && !c.Former })
+	// An operator who replaces the primary's file gives up the writes that other files prove.
+	restored := slices.ContainsFunc(list, func(c *candidate) bool { return c.Primary && c.Data.Restored })
+	proven := only(list, func(c *candidate) bool { return c.proves() && !c.Former && !restored })
 	for _, c := range list {
 		includes := func(o *candidate) bool { return o == c || c.covers(o) }
 		// A proof also holds across replication IDs: what the later one lacks was never acknowledged.
