@@ -3,6 +3,7 @@ package chaos
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"time"
 
@@ -27,7 +28,7 @@ type Plan struct {
 	Args        []string      // more directives
 	Eviction    bool          // the first shard has a maxmemory that WideLoad exceeds
 	Compression bool          // each shard holds twice its maxmemory, see ballast.go; not with Eviction
-	Synchronous bool          // the nodes have the default mode; otherwise they get cluster-durability async
+	Synchronous bool          // the default mode and, unless Args has an AOF, the write log; otherwise async
 	Plain       bool          // clients send no WAIT, and trust every reply
 	Settings    bool          // each node includes a file with directives, see Restarts
 	Volumes     bool          // each node keeps its files on a small file system of its own, which can be filled
@@ -127,6 +128,12 @@ func (s *Shard) grow() *Node {
 	return n
 }
 
+// hasWriteLog reports whether the nodes get no directive for persistence. Those of other plans get save "".
+func (p *Plan) hasWriteLog() bool {
+	hasDefaults := p.Synchronous && p.Server.Name == ours && len(p.Releases) == 0
+	return hasDefaults && !p.Settings && !p.AsConfigured && !slices.Contains(p.Args, "--appendonly")
+}
+
 // startNode starts a node that knows nobody yet. Without a shard, it is a witness.
 func (c *Cluster) startNode(s *Shard, name string) *Node {
 	c.t.Helper()
@@ -134,6 +141,7 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 		"--cluster-enabled", "yes", "--cluster-node-timeout", strconv.FormatInt(c.Timeout.Milliseconds(), 10),
 		"--repl-diskless-sync-delay", "0", "--enable-debug-command", "yes", "--protected-mode", "no",
 	}, c.Args...)}
+	opts.DefaultSave = c.hasWriteLog()
 	switch {
 	case c.AsConfigured || c.Server.Name != ours && !c.Synchronous:
 	case !c.Synchronous:

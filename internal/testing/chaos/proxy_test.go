@@ -42,9 +42,9 @@ func TestProxyPlanned(t *testing.T) {
 	}
 }
 
-// TestProxyKeyByKey does the same for a migration with ASK and TRYAGAIN, which only an asynchronous cluster allows.
+// TestProxyKeyByKey does the same for a migration with ASK and TRYAGAIN.
 func TestProxyKeyByKey(t *testing.T) {
-	c := Start(t, Plan{Server: server(t), Primaries: 3, Timeout: 10 * time.Second, Proxy: true})
+	c := Start(t, Plan{Server: server(t), Primaries: 3, Timeout: 10 * time.Second, Synchronous: true, Proxy: true})
 	l := c.startProxyLoad()
 	slot := l.keys[0].slot
 	l.play(0, Scene{"a slot migrates key by key", func(c *Cluster, _ *Shard) { c.migrateKeys(slot, c.after(slot).Primary()) }})

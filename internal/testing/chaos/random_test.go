@@ -79,9 +79,17 @@ func TestCompressed(t *testing.T) {
 	t.Logf("SEED=%d", seed)
 	c := Start(t, Plan{
 		Server: server(t), Primaries: 3, Replicas: 1, Timeout: time.Second, Apart: true, Compression: true,
-		Args: []string{"--appendonly", "yes"}, Synchronous: synchronous, Plain: synchronous,
+		Args: persistenceArgs(synchronous), Synchronous: synchronous, Plain: synchronous,
 	})
 	c.playScript(NewScript(seed), chaosTime(t, 45*time.Second))
+}
+
+// persistenceArgs leaves a synchronous cluster with its defaults, and gives any other an AOF.
+func persistenceArgs(synchronous bool) []string {
+	if synchronous {
+		return nil
+	}
+	return []string{"--appendonly", "yes"}
 }
 
 func playRandom(t *testing.T, mode string, length time.Duration, args ...string) {
@@ -89,7 +97,7 @@ func playRandom(t *testing.T, mode string, length time.Duration, args ...string)
 	t.Logf("SEED=%d", seed)
 	c := Start(t, Plan{
 		Server: server(t), Primaries: 3, Replicas: int(fromEnv(t, "REPLICAS", 1+seed%2)), Timeout: time.Second, Apart: true, Eviction: true,
-		Args: append(args, "--appendonly", "yes"), Synchronous: mode == "sync", Plain: mode != "wait",
+		Args: append(args, persistenceArgs(mode == "sync")...), Synchronous: mode == "sync", Plain: mode != "wait",
 	})
 	c.playScript(NewScript(seed), length)
 }

@@ -101,10 +101,7 @@ func (r *cliTrial) disturb(from, to *Shard, fault func(tool *exec.Cmd)) {
 }
 
 func synchronousPlan(t *testing.T) Plan {
-	return Plan{
-		Server: server(t), Primaries: 3, Replicas: 1, Timeout: 2 * time.Second, Synchronous: true, Plain: true,
-		Args: []string{"--appendonly", "yes"},
-	}
+	return Plan{Server: server(t), Primaries: 3, Replicas: 1, Timeout: 2 * time.Second, Synchronous: true, Plain: true}
 }
 
 func TestRedisCLIReshards(t *testing.T) {

@@ -17,10 +17,12 @@ import (
 // of reshard. It takes a third of $CHAOSTIME.
 func TestSearchPlanned(t *testing.T) {
 	testrun.Tier3(t)
-	// Only an asynchronous cluster migrates key by key. The timeouts are long, so that a busy machine causes no error.
+	// The timeouts are long, so that a busy machine causes no error.
 	c := Start(t, Plan{
 		Server: server(t), Primaries: 3, Replicas: 1, Timeout: 10 * time.Second, Proxy: true, Tenants: true, Voters: 3,
 		Args: []string{"--search-timeout", "30000", "--cluster-pinned-from", "0"}, // a pinned slot cannot migrate key by key
+
+		Synchronous: true,
 	})
 	l := startSearchLoad(t, c, uint64(fromEnv(t, "SEED", 72)))
 	for round, began := 0, time.Now(); round == 0 || time.Since(began) < chaosTime(t, 0)/3; round++ {

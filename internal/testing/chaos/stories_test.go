@@ -5,6 +5,7 @@ package chaos
 import (
 	"cmp"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -63,7 +64,42 @@ func TestPrimaryForgetsEverything(t *testing.T) {
 	for _, s := range c.Shards {
 		primary := s.Primary()
 		primary.Kill()
-		primary.Restart()
+		primary.RestartEmpty()
+		c.AwaitWhole()
+	}
+	load.End().MustHold()
+}
+
+// TestAllNodesCrash: only the default write logs have the data. The second time, one node of each shard stays away.
+func TestAllNodesCrash(t *testing.T) {
+	if server(t).Name != ours {
+		t.Skip("other servers have no write log")
+	}
+	c := small(t, server(t))
+	load := c.Load()
+	for _, away := range [][]*Node{nil, c.Nodes[len(c.Shards):]} {
+		for _, n := range c.Nodes[:len(c.Shards)] { // they are the voters
+			if n.Shard.Primary() != n {
+				n.TakeOver("")
+				c.AwaitWhole()
+			}
+		}
+		c.Wait(0.5)
+		for _, n := range c.Nodes {
+			n.Pause() // so that none sees the end of another
+		}
+		for _, n := range c.Nodes {
+			n.Kill()
+		}
+		for _, n := range c.Nodes {
+			if !slices.Contains(away, n) {
+				n.Restart()
+			}
+		}
+		for _, n := range away {
+			n.Shard.Nodes[0].write(n.Shard.key("probe"), "served without "+n.Name)
+			n.Restart()
+		}
 		c.AwaitWhole()
 	}
 	load.End().MustHold()
