@@ -20,6 +20,7 @@ func (s *Server) health(isReplica bool) *health.Report {
 		Memory: s.overBy(0), MaxMemory: s.lim.maxMemory.Load(), TooFewReplicas: d&denyReplicas != 0, GoodReplicas: s.repl.primary.GoodReplicas(),
 		MinReplicas:      s.cfg.Int(health.RefusalSetting),
 		RDBFailed:        s.snaps.Stats().Failed,
+		WriteLogFailed:   s.aof.writeLog.Failed(),
 		AOFRewriteFailed: s.aof.Stats().RewriteFailures > 0 && s.cfg.Bool("appendonly"),
 		Replica:          isReplica, Link: s.repl.link.Health(), Followers: s.repl.primary.Followers(),
 		RefusedReplica: s.repl.primary.TypeRefusal(),

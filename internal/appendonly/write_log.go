@@ -50,6 +50,7 @@ type WriteLog struct {
 	hollow  atomic.Bool            // see AOF.SetHollow
 	serving atomic.Bool            // the load at the start is over
 	shared  atomic.Bool            // another process has the log of the same RDB file
+	failed  atomic.Bool            // the log has stopped or not started after an error, and has not counted since
 	ticking atomic.Bool            // a goroutine of Tick is running
 	// displaced means that another program has written the RDB file, so that a start would load that instead.
 	displaced atomic.Bool
@@ -102,6 +103,9 @@ func (l *WriteLog) DefaultStats() (protects bool, size int64) {
 	}
 	return l.counts.Load() && !l.displaced.Load() && a.HoldsReplies(), a.size.Load()
 }
+
+// Failed reports whether the node should have the default log, but acknowledges writes without it.
+func (l *WriteLog) Failed() bool { return l.failed.Load() && l.isDefault() }
 
 // isDefault reports whether the log should run all the time.
 func (l *WriteLog) isDefault() bool { return l.o.Config.DefaultPersistence() && !l.shared.Load() }
@@ -249,6 +253,7 @@ func (l *WriteLog) check() {
 		err = l.bindToDump()
 		l.changes = l.o.Changes()
 		l.counts.Store(err == nil)
+		l.failed.Store(err != nil)
 		l.baseTook = time.Since(l.started)
 	}
 	if err != nil {
@@ -258,6 +263,7 @@ func (l *WriteLog) check() {
 }
 
 func (l *WriteLog) warnStopped(why error) {
+	l.failed.Store(true)
 	l.o.Log.Warning("Stopping the write log in %s: %v. A crash now loses the writes until the next save",
 		l.files.dir, config.Reason(why))
 }

@@ -131,6 +131,7 @@ func (l *WriteLog) reportStart(files *logFiles, err error) {
 	if err == nil {
 		return
 	}
+	l.failed.Store(true)
 	if l.retry.tries <= 1 {
 		l.o.Log.Warning("Cannot start the write log in %s: %v. A crash loses the writes since the last save",
 			files.dir, config.Reason(err))

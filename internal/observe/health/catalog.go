@@ -20,6 +20,7 @@ const (
 	TooFewReplicas   Kind = "too-few-replicas"
 	Durability       Kind = "durability"
 	RDBSaveFailed    Kind = "rdb-save-failed"
+	WriteLogStopped  Kind = "write-log-stopped"
 	AOFWriteFailed   Kind = "aof-write-failed"
 	AOFRewriteFailed Kind = "aof-rewrite-failed"
 	AOFBehind        Kind = "aof-behind"
@@ -457,6 +458,9 @@ var Catalog = []State{
 	// The last RDB save failed.
 	// Repair: Free the disk, then BGSAVE.
 	{Kind: RDBSaveFailed, Alert: "ClusternodeRDBSaveFailed"},
+	// The [default write log](../data/persistence.md#the-default-write-log) cannot be written.
+	// Repair: Free or repair the disk.
+	{Kind: WriteLogStopped, Warning: true, Alert: WarningAlert},
 	// The AOF cannot be written.
 	// Repair: Free the disk, or fail over.
 	{Kind: AOFWriteFailed, Alert: "ClusternodeAOFWriteFailed"},

@@ -23,6 +23,7 @@ type Facts struct {
 	MinReplicas          int64 // its value, if known
 	GoodReplicas         int64 // those that count for it
 	RDBFailed            bool
+	WriteLogFailed       bool
 	AOFError             string
 	AOFRewriteFailed     bool
 	AOFBehind            bool // writes wait for the AOF

@@ -135,6 +135,10 @@ func (f *Facts) judgeDisk(l *findings) {
 	if f.RDBFailed {
 		l.add(RDBSaveFailed, "BGSAVE", "could not save its RDB file. With save rules and stop-writes-on-bgsave-error, it refuses writes with MISCONF. "+remedy)
 	}
+	if f.WriteLogFailed {
+		l.add(WriteLogStopped, "", "cannot write its write log, so a crash would lose its latest writes. "+
+			"Fix the cause that its log names, such as a full or slow disk. It tries again within ten minutes.")
+	}
 	if f.AOFError != "" {
 		failover := ""
 		if !f.Replica && f.Voters > 0 && len(f.Followers) > 0 {

@@ -30,6 +30,7 @@ var examples = map[Kind]Facts{
 	TooFewReplicas:   {TooFewReplicas: true},
 	Durability:       {Synchronous: true, Recovering: true, WaitsFor: "a replica"},
 	RDBSaveFailed:    {RDBFailed: true},
+	WriteLogStopped:  {WriteLogFailed: true},
 	AOFWriteFailed:   {AOFError: "No space left on device"},
 	AOFRewriteFailed: {AOFRewriteFailed: true},
 	AOFBehind:        {AOFBehind: true},
