@@ -167,7 +167,7 @@ func (m *Machine) prefersAtomic(s slots.Slot, target *node) bool {
 		return false
 	}
 	// Only a primary with slots can be replaced, so its replicas would not keep the imported keys available.
-	firstSlot := !target.owner() && (m.hasReplica(target) || m.hasReplica(m.self))
+	firstSlot := !target.owner() && m.hasReplica(target)
 	return firstSlot || m.hasLeftovers(s)
 }
 

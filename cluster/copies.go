@@ -116,7 +116,9 @@ func (c shardCopies) local() recency.Copy {
 	case history == d.Next: // FLUSHALL during restart recovery is meant to empty the replicas too
 		own.Seen, own.Latest = maxPast+2, true
 	default: // the node knows the IDs of all its files, unless an older release has kept the list or the list is full
-		own.Restored = len(c.files.origins) > 0 && len(c.dataset.histories) < maxPast && !c.files.unsaved
+		knowsIDs := len(c.files.origins) > 0 && len(c.dataset.histories) < maxPast
+		incomplete := c.files.unsaved || d.Edited || d.Unplaced
+		own.Restored = knowsIDs && !incomplete && !own.Empty
 	}
 	return own
 }

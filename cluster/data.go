@@ -49,6 +49,8 @@ type Data struct {
 	FromPrimary bool
 	// Edited means that the data comes from a file that does not match its checksums. It never beats an intact copy.
 	Edited bool
+	// Unplaced means that the data comes from an AOF of clusternode that has lost its replication offset, as in a repair.
+	Unplaced bool
 	// Dirty means that the node relies on its save rules, and has changes that its RDB file lacks.
 	Dirty bool
 	// DiskWait is how long the oldest unfinished write or fsync of the AOF, an RDB file, the log or nodes.conf has taken.
@@ -105,7 +107,8 @@ func (m *Machine) SetData(d Data) {
 			d.Offset, d.Synced = 0, false
 		}
 	}
-	if m.data.Offset == 0 && d.Offset > 0 && !m.self.primary() { // clients may read here: CLUSTER SLOTS names it from now on
+	hadData, hasData := m.data.Offset > 0 && !m.data.Loading, d.Offset > 0 && !d.Loading
+	if hasData && !hadData && !m.self.primary() { // clients may read here: CLUSTER SLOTS names it from now on
 		for _, n := range m.order {
 			n.nextPing = m.now
 		}
@@ -155,4 +158,5 @@ func (m *Machine) SetData(d Data) {
 		m.save(false)
 	}
 	m.self.pulse.offset.Store(d.Offset)
+	m.self.pulse.loading.Store(d.Loading)
 }

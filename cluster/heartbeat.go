@@ -139,6 +139,7 @@ func (m *Machine) stepHeartbeat(n *node, k kind, h heartbeat) {
 	m.sawEpoch(h.epoch)
 	n.pulse.offset.Store(h.offset)
 	n.history, n.loading, n.dataBoot = h.history, h.loading, m.ends[n.id].boot
+	n.pulse.loading.Store(h.loading)
 	n.copy = h.copy
 	if n.id == m.self.rec.Primary {
 		m.dataset.catchUp.notePrimaryHeartbeat(&h, &m.data)

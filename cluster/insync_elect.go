@@ -165,6 +165,8 @@ func (is *inSyncSet) mayLeave() bool {
 
 // dispensable reports whether this replica need not be released before CLUSTER RESET. A release needs a majority of the
 // voters, which may have been reset already. It is enough that the replica has no keys, or that its primary has them.
+// Where the primary cannot confirm that the replica is no member, its last record decides: a transaction cannot wait
+// for it, and another node may have its address.
 func (is *inSyncSet) dispensable(r ResetRequest) bool {
 	p := is.nodes[is.self.rec.Primary]
 	alive := p != nil && is.connected(p)
@@ -173,7 +175,9 @@ func (is *inSyncSet) dispensable(r ResetRequest) bool {
 	}
 	empty := r.Empty && !is.data.Unapplied && !is.data.Loading
 	hasAllWrites := alive && p.owner() && p.rec.sync.members.has(p.incarnation())
-	return empty || hasAllWrites && (is.departure.known || r.AtOnce)
+	unlisted := p != nil && !p.rec.sync.members.hasID(is.self.id) && !p.rec.sync.former.hasID(is.self.id)
+	unconfirmable := r.AtOnce || p != nil && p.pulse.displaced.Load()
+	return empty || unlisted && unconfirmable || hasAllWrites && (is.departure.known || r.AtOnce)
 }
 
 // leaveSet is the part of CLUSTER RESET about the set. Unless a replica's keys are known to be redundant, it retains

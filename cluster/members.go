@@ -186,6 +186,10 @@ func (m *Machine) recordChanged(n *node, old *Record) {
 			m.endManualFailover()
 		}
 	}
+	if n.rec.Primary != "" && n.rec.Shard != old.Shard && old.Shard != "" {
+		n.pulse.loading.Store(true) // the offset of its last heartbeat may be that of its former shard
+		n.nextPing = m.now
+	}
 	if n.rec.Primary == m.self.id && old.Primary != m.self.id {
 		m.logf(LogNotice, "Node %s is now a replica of this node", n.label())
 		m.save(true) // after a start this node asks its replicas first, see restart.go

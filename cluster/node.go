@@ -86,6 +86,7 @@ type node struct {
 type pulse struct {
 	pingSent, pongReceived atomic.Int64 // unix ms; 0: none outstanding, never
 	link                   atomic.Bool
+	loading                atomic.Bool  // as the node said last
 	displaced              atomic.Bool  // another node answers at its address
 	offset                 atomic.Int64 // of replication, as the node said last
 }
@@ -93,6 +94,9 @@ type pulse struct {
 func newNode(id string) *node { return &node{id: id, pulse: new(pulse), rec: Record{ID: id}} }
 
 func (n *node) primary() bool { return n.rec.IsPrimary() }
+
+// hasData reports whether clients can read from a replica.
+func (p *pulse) hasData() bool { return p.offset.Load() != 0 && !p.loading.Load() }
 
 // owner reports whether the node is a primary with slots. Machine.votes says whether it counts for majorities.
 func (n *node) owner() bool { return n.primary() && n.owned > 0 }

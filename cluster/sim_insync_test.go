@@ -365,6 +365,7 @@ var syncSchedules = []struct {
 		s.crashWith(p, 1)
 		s.until(3*time.Second, "failure", func() bool { return r.m.nodes[r.m.self.rec.Primary].fail })
 		require.Equal(s.t, ErrInSync, r.m.Reset(s.now, ResetRequest{}))
+		require.True(s.t, r.m.sync.dispensable(ResetRequest{AtOnce: true}), "in a transaction")
 	}},
 	{"an older release recalls a failed primary", 1, func(s *sim, p, r *simNode) {
 		r.lagging = true

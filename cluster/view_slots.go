@@ -21,7 +21,7 @@ type SlotNode struct {
 func (v *View) Slots(by Entrance) []SlotRange {
 	replicas := make([][]int, len(v.nodes))
 	for i := range v.nodes {
-		if n := &v.nodes[i]; !n.isPrimary() && n.primaryIs >= 0 && !n.fail && !n.diverged && n.pulse.offset.Load() != 0 && !v.regions.Distant(n.id) {
+		if n := &v.nodes[i]; !n.isPrimary() && n.primaryIs >= 0 && !n.fail && !n.diverged && n.pulse.hasData() && !v.regions.Distant(n.id) {
 			replicas[n.primaryIs] = append(replicas[n.primaryIs], i)
 		}
 	}
@@ -116,7 +116,7 @@ func (v *View) shardNode(n *viewNode, by Entrance) ShardNode {
 	}
 	if !n.isPrimary() {
 		out.Role = "replica"
-		if out.Offset == 0 || n.diverged { // it needs a full resynchronization
+		if !n.pulse.hasData() || n.diverged { // it needs a full resynchronization
 			out.Health = "loading"
 		}
 	}

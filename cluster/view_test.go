@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -99,6 +100,14 @@ func TestSlotsAndShards(t *testing.T) {
 	for id, want := range map[string]string{"2": "master online", "3": "master fail", "4": "replica loading", "5": "replica fail"} {
 		require.Equal(t, want, health[id], id)
 	}
+
+	replica := m.nodes[id40("4")].pulse
+	replica.offset.Store(7)
+	replica.loading.Store(true)
+	listsIt := func(r SlotRange) bool {
+		return slices.ContainsFunc(r.Nodes, func(n SlotNode) bool { return n.ID == id40("4") })
+	}
+	require.False(t, slices.ContainsFunc(v.Slots(Entrance{}), listsIt), "it keeps its offset while it replies LOADING")
 }
 
 // TestListeners: clients of a further listener are told other endpoints, of nodes that have such a one.

@@ -82,6 +82,7 @@ func (l *aofLoad) serve() error {
 		return l.load.CreateBase()
 	}
 	s.aof.loaded = true
+	s.aof.unplaced.Store(l.load.Sealed() && place.ID == "")
 	s.repl.link.Retained().KeepUnloaded(retained.RDB, s.ks.Empty())
 	if l.load.Edited() {
 		s.repl.link.NoteEdited()

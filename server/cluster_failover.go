@@ -108,6 +108,7 @@ func (s *Server) clusterData() cluster.Data {
 	d := cluster.Data{Offset: max(s.repl.Stream.Offset(), promised), Unapplied: promised != 0, Loading: loading, Edited: s.repl.link.Edited()}
 	d.History, d.Next, d.Previous = cluster.HistoryOf(lastWrittenID(id, d.Offset)), cluster.HistoryOf(id.ID),
 		cluster.HistoryOf(id.ID2)
+	d.Unplaced = s.aof.unplaced.Load()
 	d.PreviousEnd = max(id.Second-1, 0)
 	d.Indexes = s.search.Indexer.State() // after Loading: the end of a load begins a build
 	d.DiskWait, d.Dirty = s.diskWait(), s.snaps.FileLacksChanges()
@@ -122,6 +123,7 @@ func (s *Server) clusterData() cluster.Data {
 		d.Unsaved = !s.aof.Covers(id.Second - 1) // what it had when it was promoted
 		return d
 	}
+	d.Loading = loading || s.repl.link.State() == replica.Sync && s.ks.Empty() // it then loads without replying LOADING
 	d.Unsaved = !s.aof.Covers(d.Offset)
 	host, port, follows := s.repl.link.Primary() // first, so that a new primary never comes with the previous link's state
 	joined := s.repl.link.Joined()

@@ -2,6 +2,7 @@ package server
 
 import (
 	"os"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strconv"
@@ -220,6 +221,28 @@ func restoreByReplacingTheDump(t *testing.T, mode string) {
 	p.s.Close()
 	p.start(t)
 	poll.Equal(t, ":1", func() string { return r.do("EXISTS", "later") }, "the replica takes over")
+}
+
+// A repair has emptied the primary's last increment, so its data has no replication ID. That is no restore.
+func TestRepairedAOFLosesToTheReplica(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	p, r := startShardPair(t, "--appendonly", "yes")
+	require.Equal(t, "+OK", p.do("SET", "early", "v"))
+	require.Contains(t, p.do("BGREWRITEAOF"), "+Background")
+	poll.Until(t, func() bool {
+		info := p.do("INFO", "persistence")
+		return strings.Contains(info, "aof_rewrite_in_progress:0") && strings.Contains(info, "aof_rewrite_scheduled:0")
+	}, "the rewrite ends")
+	require.Equal(t, "+OK", p.do("SET", "late", "v"))
+	p.s.Close()
+	r.s.Close()
+	increments, err := filepath.Glob(filepath.Join(p.s.cfg.String("dir"), "appendonlydir", "*.incr.aof"))
+	require.NoError(t, err)
+	require.NoError(t, os.Truncate(increments[len(increments)-1], 0))
+	r.start(t)
+	p.start(t)
+	poll.Equal(t, ":1", func() string { return r.do("EXISTS", "late") }, "the replica takes over")
 }
 
 // A primary that was killed has its replica take over while it loads, and then resumes from its files.

@@ -25,6 +25,8 @@ type appendOnly struct {
 	replays atomic.Bool
 	// loaded: the node has started from a log, and not from its RDB file. It is constant once the node serves.
 	loaded bool
+	// unplaced is cluster.Data.Unplaced.
+	unplaced atomic.Bool
 }
 
 // importFiles is what CLUSTER SETSLOT asserts of core.Files, and what an atomic migration needs, to keep imported

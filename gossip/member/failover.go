@@ -128,15 +128,26 @@ func (b *Member) awaitInSyncReplica(abort <-chan struct{}) bool {
 	return true
 }
 
+// beginHandOver reports whether a replica may take over. The machine learns only at its next tick that a replica has
+// synchronized, and so is about to join the in-sync set.
+func (b *Member) beginHandOver() (asked bool) {
+	for began := time.Now(); ; time.Sleep(10 * awaitEvery) {
+		err := b.node.Do(func(m *cluster.Machine, now time.Duration) error {
+			m.SetData(b.host.Data())
+			asked = m.HandOver(now)
+			return nil
+		})
+		d := b.node.View().Durability()
+		mayJoin := b.OwnsSlots() && d.Mode == "sync" && b.host.Replicas() > len(d.Replicas)-d.Restarted
+		if err != nil || asked || !mayJoin || time.Since(began) > awaitNews {
+			return err == nil && asked
+		}
+	}
+}
+
 // FailOver is HandOver regardless of auto-failover-on-shutdown.
 func (b *Member) FailOver(abort <-chan struct{}) bool {
-	asked := false
-	err := b.node.Do(func(m *cluster.Machine, now time.Duration) error {
-		m.SetData(b.host.Data())
-		asked = m.HandOver(now)
-		return nil
-	})
-	if err != nil || !asked {
+	if !b.beginHandOver() {
 		return true
 	}
 	look := time.NewTicker(awaitEvery)
