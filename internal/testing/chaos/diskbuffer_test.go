@@ -24,7 +24,8 @@ func TestDiskBuffer(t *testing.T) {
 func catchUpFromDisk(c *Cluster, s *Shard) {
 	primary, replica := s.Primary(), s.Replica()
 	key, padding := s.key("padding"), strings.Repeat("x", 1<<20)
-	primary.Do("DEBUG", "POPULATE", "1000", "{"+key+"}")
+	// The keys of DEBUG POPULATE would be missing from the write log.
+	primary.Do("EVAL", "for i = 1, 1000 do redis.call('SET', KEYS[1] .. i, i) end", "1", "{"+key+"}")
 	primary.Do("CONFIG", "SET", "rdb-key-save-delay", "100000")
 	replica.Kill()
 	replica.RestartEmpty()
