@@ -152,10 +152,14 @@ func isTool(pkgPath string) bool {
 
 // importBan returns the rule that forbids an import, or "" if it is allowed.
 func importBan(pkgPath, im string) string {
-	for root, user := range soleImporters {
-		if within(im, root) && !within(pkgPath, user) {
-			return "only " + user + " may import it"
+	var longest string
+	for root := range soleImporters {
+		if within(im, root) && len(root) > len(longest) {
+			longest = root
 		}
+	}
+	if user := soleImporters[longest]; user != "" && !within(pkgPath, user) {
+		return "only " + user + " may import it"
 	}
 	below, ours := strings.CutPrefix(im, module+"/")
 	if !ours {

@@ -55,12 +55,11 @@ var impureRoots = []string{"net", "os", "plugin", "syscall", "log", "golang.org/
 var badNames = []string{"util", "utils", "common", "helper", "helpers", "misc", "base", "shared", "lib", "manager", "types"}
 
 // soleImporters names the only package that, with its subpackages, may import a path or anything below it.
+// The longest path that matches decides.
 var soleImporters = map[string]string{
 	"github.com/hashicorp/memberlist":      "gossip",
 	"go.etcd.io/raft/v3":                   "internal/sharedstate/raftdoc",
-	"github.com/prometheus/client_golang":  "metrics",
-	"github.com/prometheus/client_model":   "metrics",
-	"github.com/prometheus/common":         "metrics",
+	"github.com/prometheus":                "metrics",
 	"github.com/prometheus/procfs":         "internal/sys/preempt",
 	"github.com/golang/geo":                "internal/search/shape",
 	"github.com/peterstace/simplefeatures": "internal/search/shape",
