@@ -22,7 +22,7 @@ func TestPodsCache(t *testing.T) {
 		require.Equal(t, "value", r.ask(t, r.primary(t), "GETDEL", "key"))
 	})
 	step(t, "lose all pods", func(t *testing.T) {
-		kubectl(t, "delete", "pods", "-l", r.selector())
+		r.deletePods(t)
 		r.settle(t, 1, 2)
 		require.Equal(t, "OK", r.ask(t, r.primary(t), "SET", "key", "value"))
 	})

@@ -23,7 +23,7 @@ func TestPodsLoseAllVolumes(t *testing.T) {
 		for i := range 3 {
 			kubectl(t, "delete", "--wait=false", "pvc/data-"+r.pod(i))
 		}
-		kubectl(t, "delete", "pods", "-l", r.selector())
+		r.deletePods(t)
 		ctx := t.Context()
 		poll.Every(time.Second, patience).Passes(t, func(t *poll.Attempt) {
 			for i := range 3 {

@@ -50,7 +50,7 @@ func TestPodsLifeCycle(t *testing.T) {
 	}
 	step(t, "delete all pods", func(t *testing.T) {
 		id, addresses := r.ask(t, 0, "CLUSTER", "MYID"), r.pods(t, "{.status.podIP}")
-		kubectl(t, "delete", "pods", "-l", r.selector())
+		r.deletePods(t)
 		r.settle(t, 3, 1)
 		w.check(t)
 		require.Equal(t, id, r.ask(t, 0, "CLUSTER", "MYID"))

@@ -83,7 +83,7 @@ func TestPodsRollback(t *testing.T) {
 			r.helm(t, "rollback", revision)
 			require.Equal(t, rotated, r.secret(t, "secrets.conf"))
 		}
-		kubectl(t, "delete", "pods", "-l", r.selector())
+		r.deletePods(t)
 		requireRotated()
 	})
 	step(t, "enable the proxy", func(t *testing.T) {

@@ -123,6 +123,18 @@ func (r *release) pods(t *testing.T, template string) []string {
 	return strings.Fields(kubectl(t, "get", "pods", "-l", r.selector(), "-o", "jsonpath={range .items[*]}"+template+" {end}"))
 }
 
+// deletePods waits by itself: kubectl can miss a deletion, and then waits forever for the new pod of the same name.
+func (r *release) deletePods(t *testing.T) {
+	t.Helper()
+	deleted := r.pods(t, "{.metadata.uid}")
+	kubectl(t, "delete", "pods", "--wait=false", "-l", r.selector())
+	poll.Every(500*time.Millisecond, patience).Passes(t, func(attempt *poll.Attempt) {
+		for _, uid := range r.pods(t, "{.metadata.uid}") {
+			require.NotContains(attempt, deleted, uid)
+		}
+	})
+}
+
 // incarnations has a value for each pod that changes when the pod or its container restarts.
 func (r *release) incarnations(t *testing.T) []string {
 	return r.pods(t, "{.status.containerStatuses[0].containerID}")
