@@ -136,7 +136,7 @@ func TestCodecs(t *testing.T) {
 		{"latency-tracking-info-percentiles", "101", "", "latency-tracking-info-percentiles parameters should sit between [0.0,100.0]"},
 		{"latency-tracking-info-percentiles", "x", "", "Invalid latency-tracking-info-percentiles parameters"},
 		{"notify-keyspace-events", "KEA", "AKE", ""},
-		{"notify-keyspace-events", "KEAnm", "AKEm", ""},
+		{"notify-keyspace-events", "KEAnm", "AnKEm", ""},
 		{"notify-keyspace-events", "EAnmoc", "AEm", ""},
 		{"notify-keyspace-events", "Econg$dm", "g$dnocEm", ""},
 		{"notify-keyspace-events", "Kg$n", "g$nK", ""},
