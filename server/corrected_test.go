@@ -138,6 +138,8 @@ func TestCorrectedReplies(t *testing.T) {
 		{"GEOSEARCH g BYPOLYGON 4 -90 -30 90 -30 90 85 -90 85 ASC", `*[$"a" $"b"]`},
 		{"CONFIG SET notify-keyspace-events KAn", "+OK"},
 		{"CONFIG GET notify-keyspace-events", `*[$"notify-keyspace-events" $"AnK"]`},
+		{"CONFIG SET import-mode yes", "+OK"}, {"CLIENT IMPORT-SOURCE ON", "+OK"}, {"SET old v PXAT 5", "+OK"},
+		{"GET old", `$"v"`}, {"RESET", "+RESET"}, {"GET old", "(null $)"},
 	} {
 		require.Equal(t, step[1], c.do(strings.Fields(step[0])...), step[0])
 	}
