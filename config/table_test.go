@@ -137,7 +137,7 @@ func TestCodecs(t *testing.T) {
 		{"latency-tracking-info-percentiles", "x", "", "Invalid latency-tracking-info-percentiles parameters"},
 		{"notify-keyspace-events", "KEA", "AKE", ""},
 		{"notify-keyspace-events", "KEAnm", "AnKEm", ""},
-		{"notify-keyspace-events", "EAnmoc", "AEm", ""},
+		{"notify-keyspace-events", "EAnmoc", "AnocEm", ""},
 		{"notify-keyspace-events", "Econg$dm", "g$dnocEm", ""},
 		{"notify-keyspace-events", "Kg$n", "g$nK", ""},
 		{"notify-keyspace-events", "Ex!", "", "Invalid event class character. Use 'Ag$lshzxeKEtmdn'."},
