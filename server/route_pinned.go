@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"clusternode/internal/command/core"
+	"clusternode/slots"
 )
 
 // replyAsEmptyShard answers a command that cluster clients send to every primary, in a pinned database that another
@@ -11,7 +12,7 @@ import (
 // other command, and for a SCAN that was interrupted by a migration.
 func (w *worker) replyAsEmptyShard(c *conn, spec *core.Spec, redirection string) bool {
 	keys, args := w.cx.Keys, w.cx.Args
-	pinned := len(keys) == 1 && keys[0].WholeDB
+	pinned := len(keys) == 1 && keys[0].WholeDB && c.DB < slots.FirstTenantDB // only tools select a tenant's database
 	asksOneShard := !c.scope.standalone && !c.Has(core.ClientMulti) && !w.s.busReplica()
 	if !pinned || !asksOneShard || !strings.HasPrefix(redirection, "MOVED ") {
 		return false
