@@ -23,8 +23,6 @@ var corrections = []struct {
 	{"ZADD a 5 m; ZADD b inf m 1 n", "ZINTERSTORE c 2 a b WEIGHTS 1 0", "ZSCORE c m", ":1", `$"5"`, `$"0"`},
 	{"ZADD w 1 m", "ZREMRANGEBYSCORE w ( 5", "ZCARD w", "-ERR min or max", ":1", ":0"},
 	{"SET k a", "SET k v IFNE b XX", "GET k", "-ERR syntax error", `$"a"`, `$"v"`},
-	{"CMS.INITBYDIM s 99 2; CMS.INCRBY s a 10", "CMS.INCRBY s a 4294967290 b 1", "CMS.QUERY s a b",
-		"*[-CMS: INCRBY overflow :1]", "*[:10 :1]", "*[:4294967295 :1]"},
 	{"XADD x 1 f v; XGROUP CREATE x g 0", "XGROUP SETID x g 1 ENTRIESREAD 9", "XINFO GROUPS x",
 		"+OK", `$"entries-read" :1`, `$"entries-read" :9`},
 	{"XADD t 1 f v; XADD t 2 f v; XGROUP CREATE t g 2 ENTRIESREAD 2; XTRIM t MAXLEN 1", "XSETID t 2 ENTRIESADDED 1",

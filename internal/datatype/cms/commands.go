@@ -2,7 +2,6 @@ package cms
 
 import (
 	"math"
-	"slices"
 
 	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
@@ -111,34 +110,15 @@ func incrBy(c *core.Ctx) {
 		return
 	}
 	c.W.Array(len(pairs) / 2)
-	var accepted [][]byte // the command without the refused pairs; nil while there is none
 	for ; len(pairs) > 0; pairs = pairs[2:] {
 		increment, _ := resp.ParseInt(pairs[1])
-		// Redis 8.8 and release 0.6.0 have saturated the counters, and have replicated the command.
-		if !sketch.Replayed(c) && m.overflows(pairs[0], uint64(increment)) {
+		if n := m.add(pairs[0], uint64(increment)); n < math.MaxUint32 || sketch.Replayed(c) {
+			c.W.Int(int64(n))
+		} else {
 			c.W.Error("CMS: INCRBY overflow")
-			if accepted == nil {
-				accepted = slices.Clone(c.Args[:len(c.Args)-len(pairs)])
-			}
-			continue
 		}
-		c.W.Int(int64(m.add(pairs[0], uint64(increment))))
-		if accepted != nil {
-			accepted = append(accepted, pairs[:2]...)
-		}
-	}
-	if len(accepted) == 2 {
-		return
 	}
 	c.Changed(&c.Keys[0])
-	if accepted != nil {
-		c.Rewrite(accepted...)
-	}
-}
-
-// overflows reports whether an item's estimate would reach the limit.
-func (m *matrix) overflows(item []byte, increment uint64) bool {
-	return uint64(m.estimate(item))+increment >= math.MaxUint32
 }
 
 // prepare does all of CMS.INCRBY that can fail.
