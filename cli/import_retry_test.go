@@ -109,7 +109,7 @@ func TestImportResumes(t *testing.T) {
 func TestImportCopiesFunctions(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
-	d, source := startSyncSide(t, 2, 0), startSyncSide(t, 0, 0).servers[0]
+	d, source := startSyncSide(t, 3, 0), startSyncSide(t, 0, 0).servers[0]
 	load := func(s *testserver.Server, result string) {
 		d.do(s, "FUNCTION", "LOAD", "#!lua name=limiter\nredis.register_function('f', function() return "+result+" end)")
 	}
