@@ -85,8 +85,7 @@ func TestPinnedDatabaseIsStandalone(t *testing.T) {
 	poll.Until(t, func() bool { return replica.c.do("DEBUG", "DIGEST") == a.c.do("DEBUG", "DIGEST") })
 
 	b.expect("SELECT 1", "+OK")
-	b.expect("DBSIZE", ":0", "KEYS *", "*[]", "SCAN 0", `*[$"0" *[]]`, "FLUSHDB", "+OK") // as for a sharded database
-	for _, command := range []string{"GET a", "SCAN 7", "RANDOMKEY", "EVAL return 0", "FCALL f 0"} {
+	for _, command := range []string{"GET a", "DBSIZE", "KEYS *", "SCAN 0", "RANDOMKEY", "FLUSHDB", "EVAL return 0", "FCALL f 0"} {
 		b.expect(command, "-MOVED 10125 127.0.0.1:"+a.port)
 	}
 	b.expect("SPUBLISH a m", ":0") // shard channels keep their slots
@@ -112,8 +111,6 @@ func TestPinnedDatabaseMigratesUnderWrites(t *testing.T) {
 			}
 		}
 	}
-	// Any primary answers a bare FLUSHDB or KEYS. In a script, they are redirected to the owner.
-	onOwner := func(db, call string) string { return run(db, "EVAL", "return redis.call("+call+")", "0") }
 	var wrong atomic.Value
 	go func() {
 		defer close(done)
@@ -126,9 +123,9 @@ func TestPinnedDatabaseMigratesUnderWrites(t *testing.T) {
 			// Database 1 migrates with its flushes, database 2 stays, and database 3 is on the target.
 			n := strconv.FormatInt(rounds.Load(), 10)
 			for _, db := range []string{"1", "2", "3"} {
-				onOwner(db, "'FLUSHDB'")
+				run(db, "FLUSHDB")
 				run(db, "SET", "k"+n, "v")
-				if keys := onOwner(db, "'KEYS', '*'"); keys != `*[$"k`+n+`"]` {
+				if keys := run(db, "KEYS", "*"); keys != `*[$"k`+n+`"]` {
 					wrong.Store(keys)
 				}
 			}
@@ -143,7 +140,7 @@ func TestPinnedDatabaseMigratesUnderWrites(t *testing.T) {
 	<-done
 	require.Nil(t, wrong.Load())
 	require.NotContains(t, a.c.do("CLUSTER", "GETSLOTMIGRATIONS")+b.c.do("CLUSTER", "GETSLOTMIGRATIONS"), "flushed")
-	require.Equal(t, fmt.Sprintf(`*[$"k%d"]`, rounds.Load()-1), onOwner("1", "'KEYS', '*'"))
+	require.Equal(t, fmt.Sprintf(`*[$"k%d"]`, rounds.Load()-1), run("1", "KEYS", "*"))
 	poll.Until(t, func() bool { return a.s.ks.DBSize(1) == 0 })
 }
 

@@ -34,7 +34,8 @@ const (
 )
 
 // setWords are the options by name with what they do not go together with. An
-// option may be repeated; the last time counts.
+// option may be repeated; the last time counts. As in Redis 8.8, NX and XX may
+// follow a comparison, but not precede it.
 var setWords = [...]struct {
 	word     string
 	flag     SetFlags

@@ -372,12 +372,8 @@ func xsetid(c *core.Ctx) {
 	if !maxDeleted.IsZero() {
 		s.SetMaxDeletedID(maxDeleted)
 	}
-	c.ChangedMetadata(k, 1)
+	c.Dirty(1) // its watchers need not know
 	c.Notify(core.NotifyStream, "xsetid", k)
-	if capGroups(c, &s) != nil {
-		c.W.Error(resp.ErrOOM)
-		return
-	}
 	c.W.OK()
 }
 

@@ -113,6 +113,3 @@ func replayEvents(t *testing.T, files []string) {
 		})
 	}
 }
-
-// Swapped implements core.Events.
-func (*EventLog) Swapped(*core.Ctx) {}
