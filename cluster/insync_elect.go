@@ -134,9 +134,13 @@ func (is *inSyncSet) checkOpening() error {
 	return nil
 }
 
-// checkSyncTarget refuses to move slots from a synchronous shard to one that does not give the same guarantee.
+// checkSyncTarget refuses to move slots from a synchronous shard to one that does not give the same guarantee. A
+// source that is about to make its first set counts as synchronous, because the import would keep the target from
+// making its own. A target waits for the confirmation of its set even if it has not heard of the source's.
 func (is *inSyncSet) checkSyncTarget(source, target *node) error {
-	if source.rec.sync.on() && (!target.rec.sync.on() || target == is.self && (!is.promised || is.unconfirmed)) {
+	needed := source.rec.sync.on() || source == is.self && is.wantsSync() && is.syncObstacle() == ""
+	unconfirmed := target == is.self && target.rec.sync.on() && (!is.promised || is.unconfirmed)
+	if needed && !target.rec.sync.on() || unconfirmed {
 		return ErrTargetAsync
 	}
 	return nil

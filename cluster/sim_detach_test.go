@@ -63,6 +63,17 @@ func TestDetachedReplicaCanTakeSlotsAtOnce(t *testing.T) {
 	})
 }
 
+// An import would keep the target from making its first set, while the source makes its own.
+func TestMigrationWaitsForTheFirstSets(t *testing.T) {
+	s := newSyncSim(t, 1, 0, threeShards(0)...)
+	m := s.nodes[0].m
+	target := m.nodes[s.nodes[1].id()]
+	m.self.rec.sync.forgetSet()
+	require.NoError(t, m.CanGive(s.now, target.id, &m.self.slots))
+	target.rec.sync.forgetSet()
+	require.Equal(t, ErrTargetAsync, m.CanGive(s.now, target.id, &m.self.slots))
+}
+
 func TestPrimaryCrashesAfterReleasingItsReplica(t *testing.T) {
 	for seed := range uint64(10) { // a crash may or may not keep an unsynced nodes.conf
 		s := newSyncSim(t, seed+1, 0, threeShards(1)...)
