@@ -60,15 +60,17 @@ func TestDefaultLogSurvivesCommandsThatRestoreNothing(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
 	for name, commands := range map[string]string{
-		"chown -R":           "chown -R $(id -u) .",
-		"chown of each name": "chown $(id -u) *",
-		"chmod":              "chmod 400 dump.rdb",
-		"ln":                 "ln dump.rdb backup",
-		"cp -a and back":     "mkdir .copy; cp -a * .copy; rm -r *; cp -a .copy/* .",
-		"cp -a over it":      "mkdir .copy; cp -a * .copy; cp -a .copy/* .",
-		"moved and back":     "mkdir .other; mv * .other; mv .other/* .",
-		"links followed":     "mkdir .copy; cp -rL * .copy; rm -r *; mv .copy/* .",
-		"links skipped":      "find . -type l -exec rm {} +",
+		"chown -R":            "chown -R $(id -u) .",
+		"chown of each name":  "chown $(id -u) *",
+		"chown of the file":   "chown $(id -u) dump.rdb",
+		"file moved and back": "mv dump.rdb other; mv other dump.rdb",
+		"chmod":               "chmod 400 dump.rdb",
+		"ln":                  "ln dump.rdb backup",
+		"cp -a and back":      "mkdir .copy; cp -a * .copy; rm -r *; cp -a .copy/* .",
+		"cp -a over it":       "mkdir .copy; cp -a * .copy; cp -a .copy/* .",
+		"moved and back":      "mkdir .other; mv * .other; mv .other/* .",
+		"links followed":      "mkdir .copy; cp -rL * .copy; rm -r *; mv .copy/* .",
+		"links skipped":       "find . -type l -exec rm {} +",
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := startWithSave(t)

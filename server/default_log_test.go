@@ -136,7 +136,7 @@ func TestOperatorOverridesTheDefaultLog(t *testing.T) {
 		}, ":1", partial},
 		"restored with its times": {func(t *testing.T, n *restartable, _, _ []byte) {
 			n.s.Close()
-			n.shell(t, "cp -p dump.rdb backup; cp -p backup dump.rdb")
+			n.shell(t, "cp -p dump.rdb backup; mv backup dump.rdb")
 		}, ":2", ":3"},
 		"restored, then chown": {func(t *testing.T, n *restartable, _, _ []byte) {
 			n.s.Close()

@@ -100,14 +100,12 @@ func (f *logFiles) supersede(imports bool, next string) error {
 	if err != nil {
 		return err
 	}
-	words := []string{id, f.modifiedStamp(dump)}
-	if next == "" {
-		words = append(words, f.changedStamp(dump))
-	} else { // its rename will set the change time
+	words := []string{id, f.stamp(dump)}
+	if next != "" {
 		if id, err = vfs.Fingerprint(f.fs, next); err != nil {
 			return err
 		}
-		words = append(words, id, f.modifiedStamp(stateOf(next)))
+		words = append(words, id, f.stamp(stateOf(next)))
 	}
 	f.words = words
 	if err = f.writeList(imports); err == nil && next == "" {

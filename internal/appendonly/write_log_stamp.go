@@ -4,28 +4,23 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"golang.org/x/sys/unix"
 )
 
 // A backup of the last save has the same fingerprint as the RDB file, but an operator who restores it wants the later
-// writes undone. So the list of a write log also has two stamps of that file. Each counts only while the AOF's lock
-// file, which is never written, shows that nothing has happened to the whole directory:
+// writes undone. So the list of a write log also has a stamp of that file: its inode and its modification time. The
+// stamp counts only while the AOF's lock file, which is never written, shows that the directory is not a copy.
 //
-//   - The modification time reveals cp. A copy of the directory voids this stamp.
-//   - The inode and its change time reveal cp -p. A copy, chown -R and chmod -R void this stamp.
-//
-// Without a stamp that counts, the log is loaded, because that loses no write.
+// The change time is no evidence: cp -p onto the file looks exactly like a chown that changes nothing. In doubt the log
+// is loaded, because that loses no write.
 
 // fileState is what stat says about a file. It is zero for a missing file.
 type fileState struct {
 	inode    uint64
 	modified int64
 	changed  int64
-	// attributes are the mode, the owner and the number of links. They can explain a new change time.
-	attributes string
 }
 
 func stateOf(path string) fileState {
@@ -33,45 +28,22 @@ func stateOf(path string) fileState {
 	if unix.Stat(path, &st) != nil {
 		return fileState{}
 	}
-	attributes := fmt.Sprintf("%o.%d.%d.%d", st.Mode, st.Uid, st.Gid, st.Nlink)
-	return fileState{st.Ino, st.Mtim.Nano(), st.Ctim.Nano(), attributes}
+	return fileState{st.Ino, st.Mtim.Nano(), st.Ctim.Nano()}
 }
 
-// stampPrefixes returns how the words of the two stamps begin while they count.
-func (f *logFiles) stampPrefixes() (modified, changed string) {
+// stampPrefix returns how the stamps begin that count.
+func (f *logFiles) stampPrefix() string {
 	lock := stateOf(filepath.Join(f.sub, f.name+".lock"))
-	modified = fmt.Sprintf("mtime@%d.%d@", lock.inode, lock.modified)
-	return modified, fmt.Sprintf("ctime@%d.%d@", lock.inode, lock.changed)
+	return fmt.Sprintf("stamp@%d.%d@", lock.inode, lock.modified)
 }
 
-func (f *logFiles) modifiedStamp(file fileState) string {
-	prefix, _ := f.stampPrefixes()
-	return prefix + strconv.FormatInt(file.modified, 10)
-}
-
-func (f *logFiles) changedStamp(file fileState) string {
-	_, prefix := f.stampPrefixes()
-	return fmt.Sprintf("%s%d,%d,%s", prefix, file.inode, file.changed, file.attributes)
+func (f *logFiles) stamp(file fileState) string {
+	return fmt.Sprintf("%s%d@%d", f.stampPrefix(), file.inode, file.modified)
 }
 
 // restored reports whether the stamps among the words of the list show that a program has written the RDB file.
 func (f *logFiles) restored(words []string) bool {
-	modified, changed := f.stampPrefixes()
-	find := func(prefix string) int {
-		return slices.IndexFunc(words, func(word string) bool { return strings.HasPrefix(word, prefix) })
-	}
-	dump := stateOf(f.dump)
-	if find(modified) >= 0 && !slices.Contains(words, f.modifiedStamp(dump)) {
-		return true
-	}
-	at, dir := find(changed), stateOf(f.dir)
-	if at < 0 || dir.changed != dir.modified { // "chown redis *" reaches the log's directory, but not the lock file
-		return false
-	}
-	var was fileState
-	stamp := strings.TrimPrefix(words[at], changed)
-	if _, err := fmt.Sscanf(stamp, "%d,%d,%s", &was.inode, &was.changed, &was.attributes); err != nil {
-		return false
-	}
-	return dump.inode != was.inode || dump.changed > was.changed && dump.attributes == was.attributes
+	prefix := f.stampPrefix()
+	counts := slices.ContainsFunc(words, func(word string) bool { return strings.HasPrefix(word, prefix) })
+	return counts && !slices.Contains(words, f.stamp(stateOf(f.dump)))
 }
