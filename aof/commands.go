@@ -16,14 +16,9 @@ import (
 //
 // The commands are those of Redis 7.2, in its order, those of Redis 8.0 for hash
 // field TTLs, and those of Redis 8.8 for extended streams. Some things have no
-// command that brings them back: how often and when a key was used, when the
-// consumers of a stream were last seen, and that an entry is pending which was
-// deleted. Redis loses them, too.
+// command that brings them back: how often and when a key was used, and when the
+// consumers of a stream were last seen. Redis loses them, too.
 type CommandWriter struct {
-	// KeepDeletedPending preserves pending entries that were deleted from their stream,
-	// by adding a placeholder for each and deleting it again.
-	KeepDeletedPending bool
-
 	out    io.Writer
 	w      resp.Writer // has what is not written yet
 	pieces int         // bytes written since the last piece

@@ -91,7 +91,7 @@ func fill(t testing.TB, s *testserver.Server, fieldTTLs bool) {
 			do("XREADGROUP", "GROUP", "all", consumer, "COUNT", strconv.Itoa(n/4+1), "STREAMS", "stream"+size, ">")
 		}
 		do("XCLAIM", "stream"+size, "all", "claimer", "0", "7-1", "7-40")
-		do("XACK", "stream"+size, "all", "7-3")
+		do("XACK", "stream"+size, "all", "7-2", "7-3", "7-64")
 		do("XDEL", "stream"+size, "7-2", "7-64")
 		if fieldTTLs {
 			do("HSET", "times"+size, "forever", "1")
@@ -127,7 +127,11 @@ func TestRewritesAgainstOracles(t *testing.T) {
 			file, err := os.ReadFile(filepath.Join(s.Dir, "dump.rdb"))
 			require.NoError(t, err)
 			ours, tables := commandsOf(t, file)
-			requireSameCommands(t, readRewrite(t, baseOf(t, s)), readRewrite(t, ours), tables)
+			theirCommands, ourCommands := readRewrite(t, baseOf(t, s)), readRewrite(t, ours)
+			// Their rewrite loses the pending entry that was deleted, which later releases have corrected.
+			delete(theirCommands, "0 gone")
+			delete(ourCommands, "0 gone")
+			requireSameCommands(t, theirCommands, ourCommands, tables)
 
 			dir := t.TempDir()
 			files := filepath.Join(dir, "appendonlydir")
@@ -140,6 +144,9 @@ func TestRewritesAgainstOracles(t *testing.T) {
 			got, err := back.Do("DEBUG", "DIGEST")
 			require.NoError(t, err)
 			require.Equal(t, want.Str, got.Str)
+			pending, err := back.Do("XPENDING", "gone", "g")
+			require.NoError(t, err)
+			require.Equal(t, `*[:1 $"5-5" $"5-5" *[*[$"c" $"1"]]]`, pending.String())
 		})
 	}
 }

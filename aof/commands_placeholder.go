@@ -6,7 +6,7 @@ import (
 	"clusternode/object"
 )
 
-// XCLAIM and XNACK make an entry pending only while it exists. For KeepDeletedPending, a
+// XCLAIM and XNACK make an entry pending only while it exists. So a
 // placeholder stands in for each deleted entry until the groups are written.
 
 // deletedPending returns the IDs that need a placeholder, in ascending order. It leaves out

@@ -10,10 +10,7 @@ import (
 // and its consumer groups.
 func (w *CommandWriter) stream(e *rdb.Entry) {
 	s := object.StreamOf(e.Space, e.Value.Bytes)
-	var deleted []object.StreamID
-	if w.KeepDeletedPending {
-		deleted = deletedPending(&s)
-	}
+	deleted := deletedPending(&s)
 	if s.Len() == 0 && len(deleted) == 0 { // one comes and goes at once, so that there is the key
 		w.command(7, "XADD")
 		w.arg(e.Key)

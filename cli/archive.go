@@ -12,6 +12,7 @@ import (
 	"clusternode/internal/admin/replay"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/command/errtext"
+	"clusternode/internal/encoding/units"
 )
 
 var archiveSubcommand = subcommand{
@@ -154,7 +155,7 @@ func printLineages(out *printer, lineages []backup.ListedLineage) {
 		if l.Abandoned {
 			kind += ", abandoned"
 		}
-		out.sayf("Lineage %s (%s, %.1f MiB)", l.ID, kind, mebibytes(l.Bytes))
+		out.sayf("Lineage %s (%s, %s)", l.ID, kind, units.FormatSize(l.Bytes))
 		if len(l.Periods) == 0 {
 			out.verbatim("  There is no time at which all of the slots can be restored.")
 		}

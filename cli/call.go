@@ -22,7 +22,7 @@ key's slot; the other nodes reply with MOVED.
 Put options before the command, or use their --cluster- spelling. Without an
 address, a command that contains an option of call is refused, unless -- stands
 before the command. The exit status is 1 if a node is unreachable or replies
-with an error.`,
+with an error. --only-primaries skips a failed node without slots.`,
 	example: "clusternode cluster call 127.0.0.1:7000 CONFIG SET maxmemory 1gb",
 	options: []string{"only-primaries", "only-replicas", "one-node"},
 	run:     runCall,
@@ -49,7 +49,9 @@ func runCall(s *session) (any, error) {
 	}
 	defer v.Close()
 	nodes := v.Filter(func(n *topology.Node) bool {
-		return !(s.o.onlyPrimaries && (n.Replica() || n.Witness) || s.o.onlyReplicas && !n.Replica())
+		// A primary that was replaced in a failover keeps its flag until it returns as a replica.
+		noPrimary := n.Replica() || n.Witness || n.Conn == nil && n.Has("fail") && n.Slots.Empty()
+		return !(s.o.onlyPrimaries && noPrimary || s.o.onlyReplicas && !n.Replica())
 	})
 	if s.o.oneNode {
 		n, err := s.Find(v, s.args[0])

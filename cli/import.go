@@ -19,7 +19,7 @@ var importSubcommand = subcommand{
 own their slots. The source sends them with MIGRATE, so it must be able to
 reach the nodes. To resume an interrupted import, run it again. Each key keeps
 its database number. Databases that the cluster lacks are skipped and reported.
-Search indexes are copied after the keys.
+Function libraries are copied before the keys, and search indexes after them.
 
 Later writes are not copied, so stop the source's clients first. A key that is
 already on the target with the same value and TTL counts as imported. A
@@ -36,7 +36,7 @@ source refuses MIGRATE, as managed services do, or if only one side has TLS.
 Without --from-tls, --tls applies to both.`,
 	example: "clusternode cluster import 10.0.0.4:7000 --from old.example:6379",
 	options: slices.Concat([]string{"from", "copy", "move", "replace",
-		"allow-missing-indexes", "yes", "timeout", "pipeline"}, sourceOptions),
+		"no-functions", "allow-missing-indexes", "yes", "timeout", "pipeline"}, sourceOptions),
 	means: map[string][2]string{"from": {"HOST:PORT", "standalone server to import from"}},
 	run:   runImport,
 }
@@ -72,10 +72,18 @@ func runImport(s *session) (any, error) {
 	if err := s.confirmFor(v, question); err != nil {
 		return nil, err
 	}
+	libraries, err := im.CopyFunctions()
+	if err != nil {
+		return nil, err
+	}
+	if libraries > 0 {
+		s.out.sayf("Function libraries imported: %d.", libraries)
+	}
 	result, err := im.Run()
 	if result == nil { // A nil pointer in the interface would make --json print null instead of the error.
 		return nil, err
 	}
+	result.Libraries = libraries
 	if err != nil {
 		return result, adviseWithoutDump(s, err)
 	}
@@ -107,7 +115,8 @@ func (s *session) planImport(source *keyimport.Source, v *topology.View) (*keyim
 	onlyOneSideHasTLS := s.o.tls.on != s.o.fromTLS.on
 	im, err := keyimport.Plan(&s.Access, source, v, keyimport.Options{
 		Target: s.target(), Move: s.o.move, Replace: s.o.replace, AllowMissingIndexes: s.o.allowMissingIndexes,
-		Relay: hasPassword || onlyOneSideHasTLS, Pipeline: s.o.pipeline, Timeout: s.o.timeout,
+		NoFunctions: s.o.noFunctions,
+		Relay:       hasPassword || onlyOneSideHasTLS, Pipeline: s.o.pipeline, Timeout: s.o.timeout,
 		Progress: s.startProgress, Note: s.out.sayf, Warn: s.out.warnAlways,
 	})
 	if err != nil {
@@ -124,7 +133,10 @@ func (s *session) planImport(source *keyimport.Source, v *topology.View) (*keyim
 	for _, index := range leftOut {
 		s.out.sayf("The search index %s will not be copied.", index)
 	}
-	return im, im.CheckSource()
+	if err := im.CheckSource(); err != nil {
+		return nil, err
+	}
+	return im, im.CheckFunctions()
 }
 
 // importIndexes copies the search indexes, and prints the outcome.

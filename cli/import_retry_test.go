@@ -106,18 +106,48 @@ func TestImportResumes(t *testing.T) {
 	}
 }
 
+func TestImportCopiesFunctions(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	d, source := startSyncSide(t, 3, 0), startSyncSide(t, 0, 0).servers[0]
+	load := func(s *testserver.Server, result string) {
+		d.do(s, "FUNCTION", "LOAD", "#!lua name=limiter\nredis.register_function('f', function() return "+result+" end)")
+	}
+	results := func() (all []string) {
+		for _, s := range d.servers {
+			reply, _ := s.Do("FCALL", "f", "0") // an error is a result too
+			all = append(all, reply.Str)
+		}
+		return all
+	}
+	imports := func(more ...string) ran {
+		return run(t, append([]string{"import", d.addr(), "--from", source.Addr, "--yes"}, more...)...)
+	}
+	load(source, "'new'")
+	load(d.servers[1], "'old'")
+	require.Contains(t, imports().err, `another function library named "limiter"`)
+	require.Contains(t, imports("--no-functions").out, "0 keys imported")
+	require.NotContains(t, results(), "new")
+	require.Contains(t, imports("--replace").out, "Function libraries imported: 1.")
+	require.Equal(t, []string{"new", "new"}, results())
+}
+
 func TestAtomicMigrationIsRetried(t *testing.T) {
 	testrun.Tier2(t)
 	t.Parallel()
 	d := startSyncSide(t, 3, 0)
-	const lost = `return {{"operation", "EXPORT", "state", "failed", "message", "The connection to the target was lost: EOF"}}`
+	// The newest entry is that of another client's migration.
+	const lost = `return {{"operation", "EXPORT", "slot_ranges", "99-99", "target_node", ARGV[1], "state", "success"},
+		{"operation", "EXPORT", "slot_ranges", "0-9", "target_node", ARGV[1], "state", "failed",
+		"message", "The connection to the target was lost: EOF"}}`
+	target := d.do(d.servers[1], "CLUSTER", "MYID").Str
 	var tries atomic.Int64
 	got := runFaulty(t, func(_ *faultyConn, batch [][]string) [][]string {
 		switch args := batch[0]; {
 		case slices.Contains(args, "MIGRATESLOTS") && tries.Add(1) < reshard.AtomicAttempts:
 			return [][]string{{"PING"}}
 		case slices.Contains(args, "GETSLOTMIGRATIONS") && tries.Load() > 0 && tries.Load() < reshard.AtomicAttempts:
-			return [][]string{{"EVAL_RO", lost, "0"}}
+			return [][]string{{"EVAL_RO", lost, "0", target}}
 		}
 		return batch
 	}, Streams{}, "reshard", d.addr(), "--from", d.servers[0].Addr, "--to", d.servers[1].Addr, "--slots", "10", "--yes")

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"clusternode/internal/encoding/safetext"
+	"clusternode/internal/encoding/units"
 )
 
 // progress tells how far long work is, with its rate and the time left. On a terminal one line is written over and over, elsewhere a line comes
@@ -55,16 +56,14 @@ func (p *printer) startStep(name string) (add func(done, found int64), end func(
 		processed += done
 		total += found
 		step.show(name, func(elapsed time.Duration) string {
-			text := fmt.Sprintf("%.0f", mebibytes(processed))
+			text := units.FormatSize(processed)
 			if total >= processed {
-				text += fmt.Sprintf(" of %.0f", mebibytes(total))
+				text += " of " + units.FormatSize(total)
 			}
-			return fmt.Sprintf("%s MiB, %.1f MiB/s", text, mebibytes(processed)/elapsed.Seconds())
+			return fmt.Sprintf("%s, %s/s", text, units.FormatSize(int64(float64(processed)/elapsed.Seconds())))
 		})
 	}, step.end
 }
-
-func mebibytes(n int64) float64 { return float64(n) / (1 << 20) }
 
 // show prints the state, unless it has just done so. The caller holds p.mu.
 func (p *progress) show(doing string, state func(elapsed time.Duration) string) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"clusternode/internal/admin/backup"
-	"clusternode/internal/admin/datasync"
 	"clusternode/internal/command/errtext"
+	"clusternode/internal/encoding/units"
 )
 
 // restoreReport prints the result of a restore, and is its JSON.
@@ -125,7 +125,7 @@ func (r *restoreReport) printForecast(empty error) error {
 		saving += m.Saving
 		limit, fits := "none", "yes"
 		if m.Limit > 0 {
-			limit = datasync.ByteSize(m.Limit)
+			limit = units.FormatSize(m.Limit)
 		}
 		if !m.Fits {
 			fits = "no"
@@ -134,13 +134,13 @@ func (r *restoreReport) printForecast(empty error) error {
 				owner = "tenant " + m.Tenant + " on " + m.Node
 			}
 			problems = append(problems, fmt.Errorf("the data does not fit: %s uses %s and would use about %s, but its limit is %s. Raise its maxmemory, or delete other keys",
-				owner, datasync.ByteSize(m.Used), datasync.ByteSize(m.After), limit))
+				owner, units.FormatSize(m.Used), units.FormatSize(m.After), limit))
 		}
-		rows = append(rows, []string{m.Node, cmp.Or(m.Tenant, "-"), datasync.ByteSize(m.Used), datasync.ByteSize(m.After), limit, fits})
+		rows = append(rows, []string{m.Node, cmp.Or(m.Tenant, "-"), units.FormatSize(m.Used), units.FormatSize(m.After), limit, fits})
 	}
 	r.out.table("PRIMARY TENANT USED ESTIMATED LIMIT FITS", rows)
 	if saving > 0 {
-		r.out.sayf("The estimates for the primaries assume that value-compression saves %s.", datasync.ByteSize(saving))
+		r.out.sayf("The estimates for the primaries assume that value-compression saves %s.", units.FormatSize(saving))
 	}
 	if err := errors.Join(append(problems, empty, r.leftOut())...); err != nil {
 		return fmt.Errorf("the dry run has changed nothing, and found these problems:\n%w", err)

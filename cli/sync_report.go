@@ -59,7 +59,7 @@ func (r *syncReport) Progress(asking bool) {
 		if p.State == datasync.Copying && r.out.terminal {
 			every = 2 * time.Second
 		}
-		row := []string{p.Source, p.Name, string(p.State), fmt.Sprintf("%d/%d", p.Keys, p.Total), datasync.ByteSize(p.Lag), strconv.Itoa(p.Copies)}
+		row := []string{p.Source, p.Name, string(p.State), fmt.Sprintf("%d/%d", p.Keys, p.Total), units.FormatSize(p.Lag), strconv.Itoa(p.Copies)}
 		if p.Method == datasync.Scan {
 			header, row[4] = "SOURCE SLOTS STATE KEYS CHANGED COPIES COMPARED", strconv.FormatInt(p.Pending, 10)
 			row = append(row, strconv.FormatInt(p.Compared, 10))

@@ -130,3 +130,20 @@ func TestPilotKeepsThreeVotersWhileTwoOfFiveNodesAreLost(t *testing.T) {
 	}
 	s.awaitVoterCount(5)
 }
+
+// Three voters in the zones a, a and c would not survive the loss of zone a, even after zone b has returned.
+func TestPilotKeepsFiveVotersWhileAZoneIsLost(t *testing.T) {
+	s := newPilotSimWithVoters(t, 1, 1, 4, "aabbc", 5)
+	s.awaitPlan(1, 4)
+	s.awaitVoterCount(5)
+	s.crash(2)
+	s.crash(3)
+	s.run(2 * s.nodes[0].cfg.replaceAfter())
+	s.crash(0)
+	s.crash(1)
+	s.start(2)
+	s.start(3)
+	s.runUntil(20*time.Second, "a majority of the voters", func() bool {
+		return s.nodes[4].m.quorate(s.nodes[4].m.connected, nil)
+	})
+}

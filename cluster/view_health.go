@@ -24,6 +24,8 @@ type Condition struct {
 	OpenSlots int
 	// LinkedReplicas counts the replicas of this node that are connected to its cluster bus.
 	LinkedReplicas int
+	// LoadingReplicas counts those of them that are loading data.
+	LoadingReplicas int
 	// VotersGone means that half of the voters or more are not connected to this node's cluster bus.
 	VotersGone bool
 	// Rival describes a replica whose data this restarted primary cannot compare with its own, or is "".
@@ -59,6 +61,9 @@ func (v *View) Condition() Condition {
 			}
 		} else if n.primary == v.MyID() && n.pulse.link.Load() {
 			c.LinkedReplicas++
+			if n.pulse.loading.Load() {
+				c.LoadingReplicas++
+			}
 		}
 	}
 	c.VotersGone = v.linkedVoters() < v.voters.Quorum

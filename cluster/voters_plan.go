@@ -18,6 +18,7 @@ func (fv *fixedVoters) seats(wanted int) int {
 		return wanted
 	}
 	staying, lost, zones, hosts := 0, 0, map[string]int{}, map[string]int{}
+	workingZones, workingHosts := map[string]int{}, map[string]int{}
 	for _, n := range fv.order {
 		if !d.regions.MayVote(n.rec.region.Name) || d.retires(n) {
 			continue
@@ -27,9 +28,14 @@ func (fv *fixedVoters) seats(wanted int) int {
 		hosts[n.rec.place()]++
 		if fv.failedLong(n) {
 			lost++
+		} else {
+			workingZones[n.rec.Zone]++
+			workingHosts[n.rec.place()]++
 		}
 	}
-	bareMajority := staying-lost <= wanted/2+1
+	// Three voters that share a zone or host would be lost with it, even after the failed nodes have returned.
+	apart := func(all, working map[string]int) bool { return len(all) < minVoters || len(working) >= minVoters }
+	bareMajority := staying-lost <= wanted/2+1 && apart(zones, workingZones) && apart(hosts, workingHosts)
 	if staying < wanted || bareMajority || crowds(zones, wanted) || crowds(hosts, wanted) {
 		return minVoters
 	}

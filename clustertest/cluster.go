@@ -28,7 +28,9 @@ type Options struct {
 	Replicas  int // of each primary
 	// NodeTimeout is cluster-node-timeout: a primary that is silent for so long is replaced. Default 1 s.
 	NodeTimeout time.Duration
-	Directives  []string // more of redis.conf, as on the command line: "--maxmemory", "10mb"
+	// Directives are more of redis.conf, as on the command line: "--maxmemory", "10mb". The cluster logs in with the
+	// password of "--requirepass", which is also the default of "--masterauth".
+	Directives []string
 	// Synchronous sets cluster-durability sync, so that no failover loses an acknowledged write. That is also the
 	// default, unless Directives make the cluster a cache, or have "--cluster-durability", "async".
 	Synchronous bool
@@ -179,8 +181,9 @@ func (c *Cluster) AwaitFailover(old *Node) *Node {
 func (c *Cluster) MoveSlots(from, to *Node, slots int) {
 	c.t.Helper()
 	var out bytes.Buffer
+	environment := map[string]string{"REDISCLI_AUTH": c.c.DefaultPassword()}
 	status := cli.Run(context.Background(), []string{"reshard", from.Addr(), "--from", from.Addr(), "--to", to.Addr(), "--slots", strconv.Itoa(slots), "--yes"},
-		cli.Streams{In: strings.NewReader(""), Out: &out, Err: &out, Getenv: func(string) string { return "" }})
+		cli.Streams{In: strings.NewReader(""), Out: &out, Err: &out, Getenv: func(name string) string { return environment[name] }})
 	if status != 0 {
 		c.t.Fatalf("moving %d slots from %s to %s:\n%s", slots, from.Addr(), to.Addr(), out.String())
 	}

@@ -94,3 +94,13 @@ func TestNobodyIsLeftBehind(t *testing.T) {
 		poll.Until(t, func() bool { _, err := testserver.Do(addr, "PING"); return err != nil })
 	}
 }
+
+func TestPassword(t *testing.T) {
+	t.Parallel()
+	c := clustertest.Start(t, clustertest.Options{Replicas: 1, Directives: []string{"--requirepass", "two words"}})
+	old := c.Nodes()[0]
+	c.MoveSlots(old, c.Nodes()[1], 1)
+	c.ReplicaOf(old).Failover()
+	c.AwaitWhole()
+	require.NotSame(t, old, c.Owner("b"))
+}

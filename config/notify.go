@@ -68,13 +68,7 @@ func (notifyCodec) parse(words []string, _ Value) (Value, error) {
 	return Value{num: int64(set)}, nil
 }
 
-// format prints A for all classes of it and then, as Redis does, leaves out n.
-func (c notifyCodec) format(v Value) string {
-	if NotifyClass(v.num)&NotifyAll == NotifyAll {
-		v.num &^= int64(NotifyNew | NotifyOverwritten | NotifyTypeChanged)
-	}
-	return c.letters(NotifyClass(v.num))
-}
+func (c notifyCodec) format(v Value) string { return c.letters(NotifyClass(v.num)) }
 
 // letters names every class of the set.
 func (notifyCodec) letters(set NotifyClass) string {

@@ -148,7 +148,7 @@ func TestOracleEventClassOfArrays(t *testing.T) {
 	bin, err := testserver.Oracle("redis88")
 	require.NoError(t, err)
 	conn, c := start(t, bin, testserver.Options{}), New()
-	for _, value := range slices.Concat(hostile, []string{"a", "Ka", "aa", "Aa", "AKEanm", "g$lshzxetda", "g$lshzxeta", "a!"}) {
+	for _, value := range slices.Concat(hostile, []string{"a", "Ka", "aa", "Aa", "AKEam", "g$lshzxetda", "g$lshzxeta", "a!"}) {
 		if !strings.Contains(value, "a") {
 			continue
 		}

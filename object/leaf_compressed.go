@@ -46,17 +46,19 @@ func (l leaf) encoded() []byte { return l.bytes(compressedHeadSize, int(l.compre
 
 // decode returns the listpack of a compressed leaf, in buf if that has room.
 func (l leaf) decode(buf []byte) []byte {
-	var lp []byte
-	var err error
-	if hasShortEntries(l.decodedSize(), l.len()) {
-		lp, err = lzf.Decompress(buf[:0], l.encoded(), l.decodedSize())
-	} else {
-		lp, err = s2.Decode(buf[:cap(buf)], l.encoded())
-	}
+	lp, err := decodeListpack(buf, l.encoded(), l.decodedSize(), l.len())
 	if err != nil {
 		panic("object: a compressed leaf is damaged: " + err.Error())
 	}
 	return lp
+}
+
+// decodeListpack decompresses a listpack of size bytes with n elements, in buf if that has room.
+func decodeListpack(buf, encoded []byte, size, n int) ([]byte, error) {
+	if hasShortEntries(size, n) {
+		return lzf.Decompress(buf[:0], encoded, size)
+	}
+	return s2.Decode(buf[:cap(buf)], encoded)
 }
 
 // decodeElement returns element number i of a compressed leaf, in buf or on the Go heap.
@@ -88,6 +90,7 @@ func (t *tree) newCompressedLeaf(encoded []byte, decoded, n int) (child, error) 
 // codecBuffers hold both forms of a compressed leaf while it is made or read.
 type codecBuffers struct {
 	listpack, encoded []byte
+	trial             []byte          // encoded, decompressed again
 	lzf               *lzf.Compressor // made on first use
 }
 
@@ -95,7 +98,7 @@ var spareCodecBuffers = sync.Pool{New: func() any { return new(codecBuffers) }}
 
 func (s *codecBuffers) release() {
 	const mostKept = 4 << 20
-	if cap(s.listpack)+cap(s.encoded) <= mostKept {
+	if cap(s.listpack)+cap(s.encoded)+cap(s.trial) <= mostKept {
 		spareCodecBuffers.Put(s)
 	}
 }
@@ -114,8 +117,16 @@ func (s *codecBuffers) encode(lp []byte, n, plain int) (pays bool) {
 			s.lzf = new(lzf.Compressor)
 		}
 		s.encoded, pays = s.lzf.Compress(s.encoded[:0], lp, most)
-		return pays
+	} else {
+		s.encoded = s2.Encode(slices.Grow(s.encoded[:0], size)[:size], lp) //lint:ignore SA1019 MinLZ is another module
+		pays = len(s.encoded) <= most
 	}
-	s.encoded = s2.Encode(slices.Grow(s.encoded[:0], size)[:size], lp) //lint:ignore SA1019 MinLZ is another module
-	return len(s.encoded) <= most
+	return pays && s.decodesTo(lp, n)
+}
+
+// decodesTo keeps a fault of an encoder from losing the elements.
+func (s *codecBuffers) decodesTo(lp []byte, n int) bool {
+	var err error
+	s.trial, err = decodeListpack(s.trial, s.encoded, len(lp), n)
+	return err == nil && bytes.Equal(s.trial, lp)
 }

@@ -52,6 +52,8 @@ const (
 	errAnonymousArgs = ProtocolError("Protocol error: unauthenticated multibulk length")
 	errBulkTooBig    = ProtocolError("Protocol error: too big bulk count string")
 	errBulk          = ProtocolError("Protocol error: invalid bulk length")
+	errBulkEnd       = ProtocolError("Protocol error: invalid CRLF in request")
+	errInlineNUL     = ProtocolError("Protocol error: NUL byte in inline request")
 	errAnonymousBulk = ProtocolError("Protocol error: unauthenticated bulk length")
 )
 
@@ -143,12 +145,18 @@ func (p *Parser) whole(data []byte, args [][]byte, lim *Limits) (out [][]byte, n
 		if err != nil || pos == 0 || size > len(data)-pos-2 {
 			return args, 0, err
 		}
+		if !endsBulk(data, pos+size) {
+			return args, 0, errBulkEnd
+		}
 		args = append(args, data[pos:pos+size:pos+size])
-		pos += size + 2 // what ends a bulk is skipped unseen, as Redis does
+		pos += size + 2
 	}
 	p.Reset()
 	return args, pos, nil
 }
+
+// endsBulk reports whether CRLF is at the end of an argument. Otherwise its length was wrong, and so is the value.
+func endsBulk(data []byte, end int) bool { return string(data[end:end+2]) == "\r\n" }
 
 // partial parses a command that comes in pieces: from where it stopped.
 func (p *Parser) partial(data []byte, args [][]byte, lim *Limits) (out [][]byte, n int, err error) {
@@ -180,6 +188,9 @@ func (p *Parser) partial(data []byte, args [][]byte, lim *Limits) (out [][]byte,
 		if size > len(data)-pos-2 {
 			p.open = span{pos, pos + size}
 			return args, 0, nil
+		}
+		if !endsBulk(data, pos+size) {
+			return args, 0, errBulkEnd
 		}
 		if len(p.spans) == cap(p.spans) { // append grows a long slice by only a quarter
 			if len(p.spans) >= manySpans {
@@ -300,6 +311,9 @@ func (p *Parser) inline(data []byte, args [][]byte, lim *Limits) (out [][]byte, 
 	line := data[:end]
 	if end > 0 && line[end-1] == '\r' {
 		line = line[:end-1]
+	}
+	if bytes.IndexByte(line, 0) >= 0 { // the rest of the line would be dropped
+		return args, 0, errInlineNUL
 	}
 	out, ok := SplitWords(line, args)
 	if !ok {

@@ -77,6 +77,15 @@ func TestACLOpenConnections(t *testing.T) {
 			require.Equal(t, "+OK", keeps.do("SET", "x", "1"))
 		}
 
+		for _, revoke := range [][]string{{"ACL", "SETUSER", "s", "resetchannels"}, {"ACL", "DELUSER", "s"}} {
+			switched := n.login("s", "+@all &*")
+			switched.do("HELLO", "3")
+			switched.do("SUBSCRIBE", "secret")
+			require.Equal(t, "+OK", switched.do("AUTH", "default", "any"))
+			admin.do(revoke...)
+			require.True(t, switched.closed(), "a subscription ends with the permission of the user who made it")
+		}
+
 		victim := n.login("v", "")
 		require.Equal(t, ":1", admin.do("CLIENT", "KILL", "USER", "v"))
 		require.True(t, victim.closed())

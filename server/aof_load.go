@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"strconv"
 	"strings"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datasafety/retained"
+	"clusternode/internal/datatype/json/dialect"
 	"clusternode/internal/observe/activity"
 	"clusternode/internal/redislog"
 	"clusternode/internal/snapshot"
@@ -162,6 +164,7 @@ func (l *aofLoad) Replay(f aof.File, r *aof.Reader, read int64) error {
 	a := l.s.newFileApplier()
 	defer a.Close()
 	a.SetDialect(l.foreign.Dialect)
+	a.foreign = l.foreign.Dialect != dialect.Original
 	var commands []byte
 	var compressor replayCompressor
 	for {
@@ -181,14 +184,15 @@ func (l *aofLoad) Replay(f aof.File, r *aof.Reader, read int64) error {
 		if a.unknown != "" {
 			return errtext.Phrase("Unknown command '%s' reading the append only file %s", a.unknown, f.Name)
 		}
-		if a.refused != "" {
-			return errtext.Phrase("A JSON command in the append only file %s failed: %s. Run BGREWRITEAOF on the server that wrote it", f.Name, a.refused)
-		}
 		if a.otherSlot {
 			return errtext.Phrase("The append only file %s was written with another cluster-pinned-from: restore the previous value", f.Name)
 		}
 		if a.noDB {
 			return errtext.Phrase("The append only file %s uses more than %d databases: raise cluster-databases", f.Name, l.s.env.ClusterDatabases)
+		}
+		if a.refused != "" {
+			return errtext.Phrase("In the append only file %s, %s. Run BGREWRITEAOF on the server that wrote it, or "+
+				"remove the command from the file", f.Name, a.refused)
 		}
 		if stop := l.view.Advance(read + r.Offset()); stop != nil {
 			return stop
@@ -214,8 +218,8 @@ func (a *applier) failedInFile(name, text string) {
 		}
 		return
 	}
-	if a.Marked() && strings.HasPrefix(name, "json.") {
-		a.refused = text
+	if a.foreign && !runsScript(a.worker.cx.Spec) || a.Marked() && strings.HasPrefix(name, "json.") {
+		a.refused = strings.ToUpper(name) + " failed with " + strconv.Quote(text[:min(len(text), 200)])
 	}
 	if a.s.bus != nil && (name == "select" || name == "move" || name == "copy") {
 		a.otherSlot = a.otherSlot || text == core.ErrOtherSlot

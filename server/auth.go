@@ -59,6 +59,7 @@ func (s *Server) authenticateAs(c *conn, user string) bool {
 func (s *Server) logOut(c *conn) { c.setUser(s.access.Users.Default(), !s.PasswordRequired()) }
 
 func (c *conn) setUser(account *acl.Account, authenticated bool) {
+	c.keepSubscribers(account)
 	c.setScope(account)
 	c.User, c.certificateWaits = account.User().Name(), false
 	if c.Flags &^= core.ClientAuthenticated; authenticated {

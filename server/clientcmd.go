@@ -18,7 +18,7 @@ func (s *Server) handleReset(x *core.Ctx) {
 	s.tracking.Disable(&c.track, &c.Client)
 	s.hub.UnsubscribeAll(&c.subs, &c.Client)
 	c.Flags &^= core.ClientReadOnly | core.ClientAsking | core.ClientNoTouch | core.ClientNoEvict |
-		core.ClientImportWatch |
+		core.ClientImportSource | core.ClientImportWatch |
 		core.ClientReplyOff | core.ClientReplySkip | core.ClientReplySkipNext
 	s.logOut(c)
 	c.DB, c.Proto, c.Name = 0, 2, ""

@@ -38,7 +38,7 @@ type conn struct {
 	owner connOwner // tr's owner
 
 	scope  scope
-	member atomic.Pointer[hubMember] // a copy of subs.Member for other goroutines
+	member atomic.Pointer[subscriptions] // subs, for other goroutines
 
 	tls   *netx.TLSConn // nil without TLS; only tr reads and writes it
 	proxy proxyRole

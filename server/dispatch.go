@@ -295,7 +295,9 @@ func (w *worker) route(c *conn, spec *core.Spec) (v verdict, stopped bool) {
 			if w.s.slotMoves.holds.Promoting.Load() || w.s.table.Load() != t { // the order matters; see bus.apply
 				return w.parkUntilUnpaused(c, parkSlotHold), true
 			}
-			w.refuse(c, spec, text, asRedirection)
+			if !w.replyAsEmptyShard(c, spec, text) {
+				w.refuse(c, spec, text, asRedirection)
+			}
 			return finished, true
 		}
 	} else if c.Has(core.ClientRedirects) {

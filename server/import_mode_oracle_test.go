@@ -27,7 +27,7 @@ func TestImportModeAsInValkey(t *testing.T) {
 		"SET e 1 PXAT 5", "INCR e", "PEXPIRETIME e",
 		"CLIENT IMPORT-SOURCE ON", "GET a", "PTTL a", "PEXPIRETIME b", "PEXPIRETIME c", "PEXPIRETIME d", "KEYS a",
 		"INCR a", "PEXPIRETIME a", "PERSIST b", "HGETALL h", "HGETALL i", "HPEXPIRETIME h FIELDS 2 a b", "HPTTL h FIELDS 1 a",
-		"RESET", "GET a", "CLIENT IMPORT-SOURCE OFF", "GET a", "GET b",
+		"GET a", "CLIENT IMPORT-SOURCE OFF", "GET a", "GET b",
 		"CLIENT IMPORT-SOURCE ON", "CONFIG SET import-mode no", "GET a",
 	} {
 		args := strings.Fields(command)

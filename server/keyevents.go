@@ -33,6 +33,9 @@ func (e keyEvents) Flushed(x *core.Ctx) {
 	}
 }
 
+// Swapped implements core.Events.
+func (e keyEvents) Swapped(x *core.Ctx) { workerOf(x).invalidateFlushed(connOf(x)) }
+
 // Expired implements core.Events.
 func (e keyEvents) Expired(x *core.Ctx, k *core.Key) {
 	e.s.keyGone(workerOf(x), k.DB, k.Bytes, keyspace.CauseExpired)

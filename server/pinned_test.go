@@ -85,7 +85,8 @@ func TestPinnedDatabaseIsStandalone(t *testing.T) {
 	poll.Until(t, func() bool { return replica.c.do("DEBUG", "DIGEST") == a.c.do("DEBUG", "DIGEST") })
 
 	b.expect("SELECT 1", "+OK")
-	for _, command := range []string{"GET a", "DBSIZE", "KEYS *", "SCAN 0", "RANDOMKEY", "FLUSHDB", "EVAL return 0", "FCALL f 0"} {
+	b.expect("DBSIZE", ":0", "KEYS *", "*[]", "SCAN 0", `*[$"0" *[]]`, "FLUSHDB", "+OK") // as for a sharded database
+	for _, command := range []string{"GET a", "SCAN 7", "RANDOMKEY", "EVAL return 0", "FCALL f 0"} {
 		b.expect(command, "-MOVED 10125 127.0.0.1:"+a.port)
 	}
 	b.expect("SPUBLISH a m", ":0") // shard channels keep their slots
@@ -111,6 +112,8 @@ func TestPinnedDatabaseMigratesUnderWrites(t *testing.T) {
 			}
 		}
 	}
+	// Any primary answers a bare FLUSHDB or KEYS. In a script, they are redirected to the owner.
+	onOwner := func(db, call string) string { return run(db, "EVAL", "return redis.call("+call+")", "0") }
 	var wrong atomic.Value
 	go func() {
 		defer close(done)
@@ -123,9 +126,9 @@ func TestPinnedDatabaseMigratesUnderWrites(t *testing.T) {
 			// Database 1 migrates with its flushes, database 2 stays, and database 3 is on the target.
 			n := strconv.FormatInt(rounds.Load(), 10)
 			for _, db := range []string{"1", "2", "3"} {
-				run(db, "FLUSHDB")
+				onOwner(db, "'FLUSHDB'")
 				run(db, "SET", "k"+n, "v")
-				if keys := run(db, "KEYS", "*"); keys != `*[$"k`+n+`"]` {
+				if keys := onOwner(db, "'KEYS', '*'"); keys != `*[$"k`+n+`"]` {
 					wrong.Store(keys)
 				}
 			}
@@ -140,7 +143,7 @@ func TestPinnedDatabaseMigratesUnderWrites(t *testing.T) {
 	<-done
 	require.Nil(t, wrong.Load())
 	require.NotContains(t, a.c.do("CLUSTER", "GETSLOTMIGRATIONS")+b.c.do("CLUSTER", "GETSLOTMIGRATIONS"), "flushed")
-	require.Equal(t, fmt.Sprintf(`*[$"k%d"]`, rounds.Load()-1), run("1", "KEYS", "*"))
+	require.Equal(t, fmt.Sprintf(`*[$"k%d"]`, rounds.Load()-1), onOwner("1", "'KEYS', '*'"))
 	poll.Until(t, func() bool { return a.s.ks.DBSize(1) == 0 })
 }
 

@@ -85,13 +85,19 @@ func (s *Server) handleWaitAOF(x *core.Ctx) {
 func (s *Server) waitForAcks(x *core.Ctx, call *servercmd.WaitFor, w *primary.AckWait) {
 	w.Offset = connOf(x).wrote
 	w.Want = int(min(call.Replicas, math.MaxInt32))
-	if s.repl.primary.Satisfied(w) || !x.CanWait() {
+	if s.repl.primary.Satisfied(w) || !x.CanWait() || s.isSpare() && !w.Local {
 		s.repl.primary.WriteAcks(x.W, w)
 		return
 	}
 	x.Block(core.Wait{Until: call.Until, For: w})
 	wk := workerOf(x)
 	wk.repl.asksFrom = max(wk.repl.asksFrom, w.Offset+1)
+}
+
+// isSpare reports whether this is a cluster primary without slots, keys and replicas, such as a witness. Some clients
+// send WAIT to every primary, and no replica would ever acknowledge it here.
+func (s *Server) isSpare() bool {
+	return s.bus != nil && !s.bus.OwnsSlots() && len(s.repl.primary.Senders()) == 0 && s.ks.Empty()
 }
 
 // askAcks asks all replicas to acknowledge what they have, unless that was done

@@ -20,7 +20,9 @@ func subscribeHandler(k pubsub.Kind, event string) core.Handler {
 			x.W.Error(errShardInExec) // as in Redis, a transaction may contain the other two
 			return
 		}
-		c.member.Store(c.joinHub())
+		if m, known := c.joinHub(), c.member.Load(); known == nil || known.hubMember != m {
+			c.member.Store(&subscriptions{hubMember: m})
+		}
 		c.proxy.subscriber.Store(c.scope.forwarded)
 		w.deliverQueued(c)
 		begin := len(x.W.Buf)

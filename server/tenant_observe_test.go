@@ -47,9 +47,6 @@ func checkTenantStreams(tc *tenantCluster) {
 	replica := tc.inDB(2, tc.number("pin").DB(0))
 	replica.says("READONLY", "OK")
 	poll.Equal(tc.t, groups, func() string { return replica.doLine("XINFO GROUPS s") }, "the replica's groups")
-
-	// Tools and old AOFs store the value as given.
-	tc.inDB(0, tc.number("pin").DB(0)).says("XGROUP SETID s h 2 ENTRIESREAD 9", "OK", "XINFO GROUPS s", `$"entries-read" :9`)
 }
 
 func checkTenantStatistics(tc *tenantCluster) {

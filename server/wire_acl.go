@@ -37,18 +37,9 @@ func (s *Server) disconnectRevoked(self *conn) {
 
 // revoked reports whether the connection has to be closed. Any goroutine may call it.
 func (c *conn) revoked() bool {
-	u, m := c.scope.restricted(), c.member.Load()
-	if u == nil || u.Deleted() || m == nil {
-		return u != nil && u.Deleted()
-	}
-	for _, kind := range []pubsub.Kind{pubsub.Channel, pubsub.Pattern, pubsub.Shard, pubsub.EventChannel, pubsub.EventPattern} {
-		for _, name := range m.Names(kind) {
-			if !u.MayListen(name, kind.IsPattern()) {
-				return true
-			}
-		}
-	}
-	return false
+	account, m := c.scope.account.Load(), c.member.Load()
+	u := account.Restricted()
+	return u != nil && u.Deleted() || m != nil && m.revoked(account)
 }
 
 // confirmSubscriptions closes a client that lost a channel between the check of its command and

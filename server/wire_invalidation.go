@@ -120,8 +120,8 @@ func (w *worker) trackReads(c *conn, spec *core.Spec) {
 	w.s.tracking.Read(w.invalidator(), &c.track, w.cx.NamedKeys(), c.Has(core.ClientCaching))
 }
 
-// invalidateFlushed invalidates the keys that the running command of c deletes. FLUSHDB and FLUSHALL concern the
-// clients of one tenant, and any other command concerns all. The keys are still locked.
+// invalidateFlushed invalidates the keys that the running command of c deletes. FLUSHDB, FLUSHALL and SWAPDB
+// concern the clients of one tenant, and any other command concerns all. The keys are still locked.
 func (w *worker) invalidateFlushed(c *conn) {
 	if !w.s.tracking.Active() {
 		return
@@ -129,7 +129,7 @@ func (w *worker) invalidateFlushed(c *conn) {
 	switch w.cx.Spec.Name {
 	case "flushdb":
 		w.s.tracking.Flushed(w.invalidator(), c.DB)
-	case "flushall":
+	case "flushall", "swapdb":
 		w.s.tracking.Flushed(w.invalidator(), c.Tenant().DB(0))
 	default:
 		w.s.tracking.InvalidateAll(w.invalidator())

@@ -106,12 +106,17 @@ func (b *Member) HandOver(abort <-chan struct{}) bool {
 // its files. It reports false if abort came first.
 func (b *Member) awaitInSyncReplica(abort <-chan struct{}) bool {
 	began, limit := time.Now(), time.Duration(b.cfg.Int("shutdown-timeout"))*time.Second
+	seen := began // when a replica was last known to be on its way
 	for logged := false; b.piloted() && b.OwnsSlots() && time.Since(began) < limit; logged = true {
 		v := b.node.View()
 		d := v.Durability()
 		onlyCopy := d.Mode == "sync" && (len(d.Replicas) == d.Restarted || b.host.Replicas() == 0)
-		connected := b.host.Replicas() > 0 || time.Since(began) < awaitReconnect
-		if c := v.Condition(); !onlyCopy || !connected || c.LinkedReplicas == 0 || c.VotersGone {
+		c := v.Condition()
+		if c.LoadingReplicas > 0 {
+			seen = time.Now()
+		}
+		connected := b.host.Replicas() > 0 || time.Since(seen) < awaitReconnect
+		if !onlyCopy || !connected || c.LinkedReplicas == 0 || c.VotersGone {
 			break
 		}
 		if !logged {

@@ -149,6 +149,7 @@ func (l *layout) moveObstacle(m *move) string {
 		case n.Needed:
 			return l.neededAdvice(n)
 		case !n.Reachable && !l.atHome(n): // standbyObstacle decides
+		case n.FailedFor > 0 && n.Slots.Empty() && !n.Migrating && l.replacedInShard(n):
 		case !n.Reachable:
 			return "node " + label(n) + " to return or be replaced, as no slot moves while a node is unreachable" + l.removalAdvice(n)
 		case n.Migrating:

@@ -55,11 +55,22 @@ func (l *layout) supplanted(n *Node) bool {
 		return false
 	}
 	joinedSince := func(o *Node) bool { return o.Reachable && o.JoinedAt > n.HeardAt }
-	lacksIt := func(h *shard) bool {
+	return slices.ContainsFunc(l.nodesIn(l.regionOf(n)), joinedSince) && !l.anyShardLacks(n)
+}
+
+// anyShardLacks reports whether a shard is incomplete without a failed node.
+func (l *layout) anyShardLacks(n *Node) bool {
+	return slices.ContainsFunc(l.shards, func(h *shard) bool {
 		short := len(filter(l.staying(h), synced)) < l.Goal.Replicas
 		return h.primary == n || slices.Contains(h.absent, n) && short
-	}
-	return slices.ContainsFunc(l.nodesIn(l.regionOf(n)), joinedSince) && !slices.ContainsFunc(l.shards, lacksIt)
+	})
+}
+
+// replacedInShard reports whether a failed node has left a shard that is complete again. One that had no role counts
+// after replaceAfter, because a new shard may be waiting for it.
+func (l *layout) replacedInShard(n *Node) bool {
+	wasMember := slices.ContainsFunc(l.shards, func(h *shard) bool { return slices.Contains(h.absent, n) })
+	return (wasMember || n.FailedFor >= replaceAfter) && !l.anyShardLacks(n)
 }
 
 // canForget reports whether nothing depends on a failed node. It may return with the second copy of its shard, so

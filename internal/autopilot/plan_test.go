@@ -165,6 +165,15 @@ func TestReplacement(t *testing.T) {
 	require.Equal(t, Forget, steps[1].Kind)
 }
 
+func TestReplacedReplicaBlocksNoGrowth(t *testing.T) {
+	s := formed(t, 1, 1, "abcab")
+	gone := *newLayout(s).shards[0].replicas[0]
+	s.fail(gone.ID, orphanAfter)
+	s.scale(t, 2, 1)
+	s.run(t)
+	require.Len(t, newLayout(s).shards, 2)
+}
+
 // A retiring replica that fails may return with the second copy, so it is forgotten only after its shard is drained.
 func TestFailedRetiringReplica(t *testing.T) {
 	s := formed(t, 3, 1, "aaaaaa")

@@ -109,7 +109,6 @@ func (m *image) write(out io.Writer) error {
 // writeCommands writes the commands that make the data.
 func (m *image) writeCommands(out io.Writer) error {
 	w := aof.NewCommandWriter(out)
-	w.KeepDeletedPending = m.form.Base == SlotCommands
 	if m.form.Base == BaseCommands {
 		if err := m.beginFile(w); err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"clusternode/internal/command/core"
 	"clusternode/internal/command/errtext"
 	"clusternode/internal/datatype/json/dialect"
 	"clusternode/resp"
@@ -44,6 +45,11 @@ func (in *Input) Marked() bool { return in.origin.marked }
 // return before that command, and will be called again.
 func (in *Input) Mark(name []byte) bool {
 	switch o := &in.origin; {
+	case core.EqualFold(name, "sort"):
+		if o.dialect != dialect.Original || in.wire != nil && in.wire.RefusedVersion() {
+			copy(name, core.ForeignSort)
+			o.marked = true
+		}
 	case !dialect.Applies(name):
 	case o.guessed:
 		o.needed = true

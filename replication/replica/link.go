@@ -85,6 +85,7 @@ type Link struct {
 	shuttingDown    func() bool           // likewise
 	availableMemory func() int64          // osproc.AvailableMemory, except in tests
 	spareMemory     func() int64          // the function of that name, except in tests
+	storesInMemory  func() bool           // a snapshot on its way to the disk takes memory too
 
 	// resumes: data, identity and the stream's offset fit together, so that a
 	// primary may be asked to go on from there. Changed under the gate.
@@ -148,6 +149,7 @@ func (l *Link) Init(o Options) {
 	l.beforeFullSync = o.BeforeFullSync
 	l.availableMemory = osproc.AvailableMemory
 	l.spareMemory = spareMemory
+	l.storesInMemory = func() bool { return vfs.InMemory(l.cfg.String("dir")) }
 	l.shuttingDown = o.ShuttingDown
 	l.queueLimit = o.QueueLimit
 	l.activity = o.ClientActivity

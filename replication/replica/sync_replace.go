@@ -136,7 +136,7 @@ func (f *follower) newStartFile(appendOnly bool) (file startFile, turnAOF func(s
 func (f *follower) receiveChecked(in *payloadReader, file startFile) (checked snapshot.Checked, err error) {
 	out, guard := &watchedWriter{w: file}, f.link.newMemoryGuard(in)
 	source, decode := io.Reader(in), !f.room.checksumOnly
-	if decode {
+	if decode || f.link.storesInMemory() {
 		source = guard
 	}
 	osproc.Aside(func() {
@@ -149,6 +149,8 @@ func (f *follower) receiveChecked(in *payloadReader, file startFile) (checked sn
 	switch {
 	case out.err != nil:
 		return checked, diskError{out.err}
+	case guard.tripped && !decode:
+		return checked, diskError{errors.New("dir is in memory, of which too little is left")}
 	case guard.tripped:
 		f.room.checksumOnly = true
 		return checked, errtext.Wording("There is too little memory to check the values of the snapshot beside the " +

@@ -18,11 +18,11 @@ type KeyState struct {
 
 // Keys compares some keys in the selected databases of two servers. It works with servers before Redis 7.0.
 func Keys(ctx context.Context, source, target *client.Conn, keys []string, ttlTolerance time.Duration) ([]KeyState, error) {
-	a, err := summarizeOn(ctx, source, keys)
+	a, err := summarizeOn(ctx, source, keys, false)
 	if err != nil {
 		return nil, err
 	}
-	b, err := summarizeOn(ctx, target, keys)
+	b, err := summarizeOn(ctx, target, keys, false)
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +37,23 @@ func Keys(ctx context.Context, source, target *client.Conn, keys []string, ttlTo
 	return states, nil
 }
 
-func summarizeOn(ctx context.Context, c *client.Conn, keys []string) (summaries []keySummary, err error) {
+// SameValue reports whether the two sides of an open slot have the same value for a key. Like DUMP, it ignores the TTL.
+// Unlike DUMP, it does not depend on the order of elements or on their encoding.
+func SameValue(ctx context.Context, source, target *client.Conn, key string) (bool, error) {
+	a, err := summarizeOn(ctx, source, []string{key}, true)
+	if err != nil {
+		return false, err
+	}
+	b, err := summarizeOn(ctx, target, []string{key}, true)
+	if err != nil {
+		return false, err
+	}
+	b[0].expireAt = a[0].expireAt
+	kind, _ := (&summaryPair{a[0], b[0]}).differs(0)
+	return kind == "", nil
+}
+
+func summarizeOn(ctx context.Context, c *client.Conn, keys []string, asking bool) (summaries []keySummary, err error) {
 	if len(keys) == 0 {
 		return nil, nil
 	}
@@ -49,7 +65,7 @@ func summarizeOn(ctx context.Context, c *client.Conn, keys []string) (summaries 
 	for batch := range slices.Chunk(keys, pipelineWeight) {
 		var sums []keySummary
 		if err := c.Retry(func() error {
-			p := &readPipeline{conn: c}
+			p := &readPipeline{conn: c, asking: asking}
 			sums = make([]keySummary, len(batch))
 			for i, key := range batch {
 				(&keyReader{p: p, key: key, sum: &sums[i], reads: reads, relativeTTL: true}).readKey()

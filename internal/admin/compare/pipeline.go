@@ -54,6 +54,8 @@ type readPipeline struct {
 	// firstPages is how many of them may be in flight. It grows while they turn out to be small.
 	firstPages int
 
+	asking bool // ASKING precedes each command, so that a node which imports the slot answers
+
 	conn    *client.Conn
 	pending []readRequest       // The newest run first, so that few values are in progress.
 	decoder *dumpconv.Converter // nil until a value is read with DUMP
@@ -89,6 +91,9 @@ func (p *readPipeline) run(ctx context.Context) error {
 		p.pending = slices.Delete(p.pending, first, len(p.pending))
 		w.Buf = w.Buf[:0]
 		for _, r := range group {
+			if p.asking {
+				w.Strings([]string{"ASKING"})
+			}
 			w.Strings(r.args)
 		}
 		if _, err := p.conn.Send(time.Minute, w.Buf, 0); err != nil {
@@ -117,6 +122,11 @@ func (p *readPipeline) receive(r readRequest) error {
 	if c.In.Buffered() == 0 || r.weight == pageWeight || p.bytes-p.extendedAt > pageBytes { // Most replies need no read.
 		p.extendedAt = p.bytes
 		if err := c.Socket.SetDeadline(time.Now().Add(time.Minute)); err != nil {
+			return c.Fail(err)
+		}
+	}
+	if p.asking {
+		if _, err := client.ReadElement(c.In); err != nil { // If it was refused, so is the command.
 			return c.Fail(err)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"clusternode/internal/admin/keyspec"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/command/errtext"
+	"clusternode/internal/encoding/units"
 	"clusternode/slots"
 )
 
@@ -222,7 +223,7 @@ func describeSide(nodes []syncNode) string {
 	for _, n := range nodes {
 		size += n.dataSize()
 	}
-	return fmt.Sprintf("%s, %s, %s, %s", errtext.Count(len(nodes), "shard"), nodes[0].product(), errtext.Count(totalKeys(nodes), "key"), ByteSize(size))
+	return fmt.Sprintf("%s, %s, %s, %s", errtext.Count(len(nodes), "shard"), nodes[0].product(), errtext.Count(totalKeys(nodes), "key"), units.FormatSize(size))
 }
 
 func checkDistinct(sources, targets []syncNode) error {

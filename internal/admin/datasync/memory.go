@@ -7,6 +7,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/savings"
 	"clusternode/internal/admin/topology"
+	"clusternode/internal/encoding/units"
 )
 
 // keyMemory is the memory that the node's keys take, including their hash tables.
@@ -57,7 +58,7 @@ func (y *Syncer) checkMemory(sources, targets []syncNode) error {
 			if isWithheld(err) {
 				y.report.Warning(fmt.Sprintf("%s needs about %s without compression, and its maxmemory is %s. "+
 					"The source withholds RANDOMKEY, TYPE, MEMORY USAGE or DUMP, "+
-					"so the compressed size is unknown. %s", target.Addr, ByteSize(need), ByteSize(limit), mayNotFit))
+					"so the compressed size is unknown. %s", target.Addr, units.FormatSize(need), units.FormatSize(limit), mayNotFit))
 				continue
 			}
 			if err != nil {
@@ -71,18 +72,18 @@ func (y *Syncer) checkMemory(sources, targets []syncNode) error {
 		if limit > 0 && least > limit {
 			return fmt.Errorf("%s needs about %s for its slots%s, but its maxmemory is %s, "+
 				"and it cannot evict keys during the sync: raise maxmemory until the sync has ended, or add shards",
-				target.Addr, ByteSize(need), how, ByteSize(limit))
+				target.Addr, units.FormatSize(need), how, units.FormatSize(limit))
 		}
 		if limit > 0 && need > limit {
 			y.report.Warning(fmt.Sprintf("%s may need %s for its slots%s, but its maxmemory is %s. %s",
-				target.Addr, ByteSize(need), how, ByteSize(limit), mayNotFit))
+				target.Addr, units.FormatSize(need), how, units.FormatSize(limit), mayNotFit))
 		}
 		if client.InfoField(target.info, "maxmemory") == "" {
 			y.report.Warning(target.Addr + " does not report its maxmemory. Make sure that it evicts no keys.")
 		}
 		if memory := client.InfoNumber(target.info, "total_system_memory"); memory > 0 && need > memory {
 			y.report.Warning(fmt.Sprintf("%s needs about %s for its slots, but its host or container has %s.",
-				target.Addr, ByteSize(need), ByteSize(memory)))
+				target.Addr, units.FormatSize(need), units.FormatSize(memory)))
 		}
 	}
 	return nil

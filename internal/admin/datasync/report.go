@@ -117,14 +117,3 @@ func shortSlots(set *slots.Set) string {
 	}
 	return first
 }
-
-// ByteSize formats an amount of data.
-func ByteSize(n int64) string {
-	switch {
-	case n < 1<<10:
-		return fmt.Sprintf("%d B", n)
-	case n < 1<<20:
-		return fmt.Sprintf("%.1f KiB", float64(n)/(1<<10))
-	}
-	return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20))
-}

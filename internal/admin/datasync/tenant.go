@@ -11,6 +11,7 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/command/errtext"
+	"clusternode/internal/encoding/units"
 	"clusternode/slots"
 )
 
@@ -94,7 +95,7 @@ func (y *Syncer) checkTenantMemory(sources, targets []syncNode) error {
 	}
 	usage, err := topology.ReadTenantInfo(targets[0].Conn)
 	if limit := usage[to.ID].MaxMemory; limit > 0 && need > limit {
-		y.report.Warning(fmt.Sprintf("The source has about %s, but the maxmemory of tenant %s is %s. The sync fails if the data does not fit.", ByteSize(need), to.Name, ByteSize(limit)))
+		y.report.Warning(fmt.Sprintf("The source has about %s, but the maxmemory of tenant %s is %s. The sync fails if the data does not fit.", units.FormatSize(need), to.Name, units.FormatSize(limit)))
 	}
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"clusternode/internal/admin/keyspec"
@@ -47,7 +48,7 @@ func (a *applier) applyCommand(in *commandReader) error {
 	return in.discard(in.left)
 }
 
-// applyWrite may leave arguments unread that the target does not need.
+// applyWrite leaves arguments unread only if the command is not copied, or its keys will be copied again.
 func (a *applier) applyWrite(name string, in *commandReader) error {
 	if len(a.target.Layout.Databases) > 0 || a.out.db >= slots.FirstTenantDB {
 		if done, err := a.applyMapped(name, in); done {
@@ -62,9 +63,9 @@ func (a *applier) applyWrite(name string, in *commandReader) error {
 		a.host.FunctionsChanged()
 		return nil
 	case "flushall":
-		return a.clear(AllDatabases, a.slots)
+		return a.flush(in, AllDatabases, a.slots)
 	case "flushdb":
-		return a.clear(a.out.db, a.slots)
+		return a.flush(in, a.out.db, a.slots)
 	case "swapdb":
 		return a.swapDatabases(in)
 	case "cluster":
@@ -72,9 +73,9 @@ func (a *applier) applyWrite(name string, in *commandReader) error {
 	case "trimslots":
 		return a.trimSlots(in)
 	case "del", "unlink":
-		return a.atomically(in.left > 1, func() error { return a.delete(name, in, in.left) })
+		return a.atomically(in.left > 1, func() error { return a.delete(name, in) })
 	case "delex", "delifeq":
-		return a.delete("del", in, 1)
+		return a.deleteIf(name, in)
 	case "mset", "msetnx":
 		return a.atomically(in.left > 2, func() error { return a.setPairs(in, setExpiry{}) })
 	case "ts.madd":
@@ -116,7 +117,32 @@ func (a *applier) applyKnown(name string, in *commandReader) error {
 	if a.key, err = in.word(a.key); err != nil {
 		return err
 	}
-	return keyError(a.key, a.applyToKey(name, before, in))
+	if err = a.applyToKey(name, before, in); err == nil {
+		err = skipOptions(in)
+	}
+	return keyError(a.key, err)
+}
+
+// skipOptions reads the rest of a command. Any option but the given ones may have changed its effect.
+func skipOptions(in *commandReader, harmless ...string) error {
+	for in.left > 0 {
+		option, err := in.keyword()
+		if err != nil {
+			return err
+		}
+		if !slices.Contains(harmless, option) {
+			return unknownOption(option)
+		}
+	}
+	return nil
+}
+
+// needsNewCopy is for the error of a command that concerns too many keys to copy them singly.
+func needsNewCopy(err error) error {
+	if errors.As(err, new(unreplayable)) {
+		return Transient(err)
+	}
+	return err
 }
 
 // applyToKey applies a command whose arguments have been read up to its first key.
@@ -133,7 +159,7 @@ func (a *applier) applyToKey(name string, before [][]byte, in *commandReader) er
 	case "xcfgset", "xidmprecord":
 		if !a.target.has(name) {
 			a.host.Differs(noIdempotency, a.key)
-			return nil
+			return in.discard(in.left)
 		}
 	}
 	if !a.target.has(name) {
@@ -146,6 +172,8 @@ func (a *applier) applyToKey(name string, before [][]byte, in *commandReader) er
 		return a.pexpireat(in)
 	case "hpexpireat":
 		return a.hpexpireat(in)
+	case "lset":
+		return a.lset(in)
 	case "rename", "renamenx":
 		return a.rename(in)
 	case "xadd":
@@ -175,6 +203,20 @@ func (a *applier) applyToKey(name string, before [][]byte, in *commandReader) er
 		l.bytes(word)
 	}
 	l.bytes(a.key)
+	return in.forward(l.encoder, in.left)
+}
+
+// lset sends the index that the source has used. Redis 7.2 takes its low 32 bits, and newer servers refuse such a one.
+func (a *applier) lset(in *commandReader) error {
+	index, err := in.number()
+	if err != nil {
+		return err
+	}
+	l, err := a.out.keyCommand("lset", a.key, 1+in.left)
+	if err != nil {
+		return err
+	}
+	l.number(int64(int32(index)))
 	return in.forward(l.encoder, in.left)
 }
 
@@ -213,7 +255,11 @@ func (a *applier) atomically(several bool, apply func() error) error {
 	return err
 }
 
-func (a *applier) clear(db int64, only *slots.Set) error {
+// flush applies the rest of a command that deletes a database or slots.
+func (a *applier) flush(in *commandReader, db int64, only *slots.Set) error {
+	if err := skipOptions(in, "sync", "async"); err != nil {
+		return needsNewCopy(err)
+	}
 	a.out.exec()
 	if err := a.out.wait(); err != nil {
 		return err
@@ -237,8 +283,11 @@ func (a *applier) swapDatabases(in *commandReader) error {
 		return err
 	}
 	second, err := in.number()
+	if err == nil {
+		err = skipOptions(in)
+	}
 	if err != nil {
-		return err
+		return needsNewCopy(err)
 	}
 	a.out.exec()
 	a.out.stale.redo()
@@ -251,9 +300,34 @@ func (a *applier) swapDatabases(in *commandReader) error {
 	return nil
 }
 
-// delete deletes the next n keys. Keys outside the shard's slots were never copied.
-func (a *applier) delete(name string, in *commandReader, n int64) (err error) {
-	for ; n > 0 && err == nil; n-- {
+// deleteIf applies DELEX key [condition operand] or DELIFEQ key operand.
+func (a *applier) deleteIf(name string, in *commandReader) (err error) {
+	if a.key, err = in.word(a.key); err != nil || !a.out.owns(a.out.db, a.key) {
+		return err
+	}
+	if name == "delex" && in.left > 0 {
+		var condition string
+		if condition, err = in.keyword(); err == nil && !slices.Contains(comparisons, condition) {
+			err = unknownOption(condition)
+		}
+	}
+	if err == nil {
+		err = in.discard(min(in.left, 1))
+	}
+	if err == nil {
+		err = skipOptions(in)
+	}
+	if err == nil {
+		_, err = a.out.keyCommand("del", a.key, 0)
+	}
+	return a.orLeaveOut(name, err, []keyspec.Key{{Name: string(a.key), Written: true}})
+}
+
+var comparisons = []string{"ifeq", "ifne", "ifdeq", "ifdne"}
+
+// delete deletes the remaining keys. Keys outside the shard's slots were never copied.
+func (a *applier) delete(name string, in *commandReader) (err error) {
+	for in.left > 0 && err == nil {
 		if a.key, err = in.word(a.key); err == nil && a.out.owns(a.out.db, a.key) {
 			_, err = a.out.keyCommand(name, a.key, 0)
 		}

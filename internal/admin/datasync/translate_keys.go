@@ -227,10 +227,16 @@ func (a *applier) applyAcrossDatabases(name string, in *commandReader) error {
 	key, destination, number := args[1], args[1], args[2]
 	if name == "copy" {
 		destination, number = args[2], strconv.FormatInt(a.out.db, 10)
-		for i := 3; i+1 < len(args); i++ {
-			if strings.EqualFold(args[i], "db") {
-				number = args[i+1]
-			}
+	}
+	var unknown error
+	for i := 3; i < len(args) && unknown == nil; i++ {
+		switch option := strings.ToLower(args[i]); {
+		case name == "copy" && option == "db" && i+1 < len(args):
+			i++
+			number = args[i]
+		case name == "copy" && option == "replace":
+		default:
+			unknown = unknownOption(option)
 		}
 	}
 	db, err := strconv.ParseInt(number, 10, 64)
@@ -250,6 +256,8 @@ func (a *applier) applyAcrossDatabases(name string, in *commandReader) error {
 	written := []keyspec.Key{{Name: destination, Written: true}}
 	a.inexact.follow(a.key, []byte(destination))
 	switch {
+	case unknown != nil:
+		err = a.orLeaveOut(name, unknown, append(written, keyspec.Key{Name: key, Written: true}))
 	case !to && from && name == "move":
 		_, err = a.out.keyCommand("del", a.key, 0)
 	case !to:

@@ -30,7 +30,7 @@ func (a *applier) clusterCommand(in *commandReader) error {
 	}
 	var only slots.Set
 	only.Add(slot)
-	return a.clear(AllDatabases, &only)
+	return a.flush(in, AllDatabases, &only)
 }
 
 // trimSlots checks Redis' TRIMSLOTS RANGES count first last [first last ...]. It deletes the keys of slots that the

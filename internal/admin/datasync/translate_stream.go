@@ -93,7 +93,7 @@ func (a *applier) xadd(in *commandReader) error {
 	case err != nil:
 		return err
 	case o.id == "*" && o.producer != nil: // Redis replicates a duplicate like this. It has no effect.
-		return nil
+		return in.discard(in.left)
 	case o.id == "" || strings.Contains(o.id, "*"):
 		return unreplayable{errors.New("it has no explicit ID")}
 	}

@@ -134,7 +134,7 @@ func (r *recorder) translate(stream []byte, importMode bool) error {
 	target := &Target{
 		ImportMode: importMode, MaxArgument: 1 << 30, Versions: []int{14},
 		Converter: dumpconv.NewConverter(),
-		Commands:  commandTable("set,incr,expire,pexpireat,xadd,xtrim,xgroup 2 2,restore,rename 1 2,eval 0 0,sunionstore 1 -1,sort 1 -1"),
+		Commands:  commandTable("set,incr,lset,expire,pexpireat,xadd,xtrim,xgroup 2 2,restore,rename 1 2,eval 0 0,sunionstore 1 -1,sort 1 -1"),
 	}
 	defer target.Converter.Close()
 	if !r.old {
@@ -163,6 +163,7 @@ func TestTranslate(t *testing.T) {
 		"SELECT 3; INCR a; INCR b; SELECT 0; INCR a":                    "select 3; incr a; incr b; select 0; incr a",
 		"set a 2 ifeq 1 keepttl; SET a 1 NX GET PXAT 5":                 "set a 2 KEEPTTL; set a 1 PXAT 5",
 		"SET a 1 KEEPTTL IFEQ; SET a 2 IFNE 7-bytes":                    "set a 1 KEEPTTL; set a 2",
+		"LSET a -2 x; LSET a 4294967297 y; DELEX a IFNE 1; DELEX b":     "lset a -2 x; lset a 1 y; del a; del b",
 		"SET a " + large + " XX":                                        "set a " + large,
 		"MULTI; INCR {a}1; INCR {a}2; INCR b; EXEC; INCR b":             "multi; incr {a}1; incr {a}2; exec; multi; incr b; exec; incr b",
 		"MSET {a}1 x {a}2 y b z":                                        "multi; set {a}1 x; set {a}2 y; exec; multi; set b z; exec",
@@ -230,6 +231,20 @@ func TestTranslateLeavesOut(t *testing.T) {
 		require.Equal(t, c.sent, strings.Join(r.commands, "; "))
 		require.Equal(t, c.stale, strings.Join(r.stale, " "))
 		require.Contains(t, strings.Join(r.leftOut, ""), c.why)
+	}
+}
+
+// An unknown option reaches the target, or makes the key or the whole shard be copied again.
+func TestTranslateDropsNoOption(t *testing.T) {
+	for command := range strings.SplitSeq("INCR a; SET a 1; SET a 1 IFEQ 0; MSET a 1; MSETEX 1 a 1; LSET a 0 x; "+
+		"DELEX a; DELEX a IFEQ 1; DELIFEQ a 1; PEXPIREAT a 9; PEXPIREAT a 9 GT; RENAME a {a}2; MOVE a 1; "+
+		"COPY a {a}2; COPY a {a}2 DB 1 REPLACE; RESTORE a 0 \x00\x02ab\x0e\x00checksum; SORT a STORE {a}2; "+
+		"HPEXPIREAT a 9 FIELDS 1 f; HSETEX a FIELDS 1 f v; HGETDEL a FIELDS 1 f; XADD a 1-1 f v; XTRIM a MAXLEN 1; "+
+		"XCFGSET a; FLUSHALL; FLUSHDB SYNC; CLUSTER FLUSHSLOT 5; SWAPDB 0 1; TRIMSLOTS RANGES 0", ";") {
+		r := new(recorder)
+		err := r.translate(encode(command+" NEWOPTION"), true)
+		forwarded := strings.Contains(strings.Join(r.commands, " "), "NEWOPTION")
+		require.True(t, err != nil || forwarded || slices.Contains(r.stale, "a"), "%s gives %q", command, r.commands)
 	}
 }
 

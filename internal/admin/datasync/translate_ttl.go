@@ -179,6 +179,9 @@ func (a *applier) restoreCommand(in *commandReader) error {
 
 func (a *applier) pexpireat(in *commandReader) error {
 	at, err := readExpiry(in, false, a.target.expiry)
+	if err == nil {
+		err = skipOptions(in, "nx", "xx", "gt", "lt")
+	}
 	if err != nil {
 		return err
 	}

@@ -1,10 +1,12 @@
 package fix
 
 import (
+	"context"
 	"fmt"
 	"strconv"
 	"strings"
 
+	"clusternode/internal/admin/compare"
 	"clusternode/internal/admin/reshard"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/command/errtext"
@@ -37,9 +39,15 @@ func resolveDuplicates(migrate reshard.Migrate, from, to *topology.Node, slot sl
 		if err != nil {
 			return err
 		}
-		switch targetValue {
-		case "": // The target lacks the key, so the next MIGRATE moves it.
-		case sourceValue:
+		same := targetValue == sourceValue
+		if !same && targetValue != "" {
+			if same, err = compare.SameValue(context.Background(), from.Conn, to.Conn, k.Str); err != nil {
+				return err
+			}
+		}
+		switch {
+		case targetValue == "": // The target lacks the key, so the next MIGRATE moves it.
+		case same:
 			if sourceOwnsSlot {
 				err = migrate.Send(from, to, []resp.Value{k})
 			} else {

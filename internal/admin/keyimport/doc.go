@@ -2,7 +2,8 @@
 // to the primaries that own their slots.
 //
 // A caller opens the [Source] (source.go), gets an [Import] from [Plan], and runs its checks. None of that changes
-// anything. [Import.Run] then transfers the keys, and [Import.CopyIndexes] the search indexes.
+// anything. [Import.CopyFunctions] then transfers the function libraries, [Import.Run] the keys, and
+// [Import.CopyIndexes] the search indexes.
 //
 // send.go scans the source and batches the keys by their owner. The source sends each batch with MIGRATE. If it cannot,
 // or must not see the target's password, the keys pass through this process with DUMP and RESTORE (relay.go).

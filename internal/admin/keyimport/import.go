@@ -19,8 +19,9 @@ import (
 type Options struct {
 	Target              string        // the address of a node, from which the cluster is read again at the end
 	Move                bool          // delete the keys on the source when the target has saved them
-	Replace             bool          // overwrite keys and indexes that the target already has
+	Replace             bool          // overwrite keys, indexes and libraries that the target already has
 	AllowMissingIndexes bool          // succeed even if a search index cannot be copied
+	NoFunctions         bool          // leave out the function libraries
 	Relay               bool          // use DUMP and RESTORE through this process instead of MIGRATE
 	Pipeline            int           // keys per batch
 	Timeout             time.Duration // of MIGRATE
@@ -36,8 +37,9 @@ type Options struct {
 
 // Result is the outcome of an import.
 type Result struct {
-	Keys    int `json:"keys_imported"`
-	Skipped int `json:"keys_in_other_databases"` // in databases that the cluster lacks
+	Keys      int `json:"keys_imported"`
+	Skipped   int `json:"keys_in_other_databases"` // in databases that the cluster lacks
+	Libraries int `json:"libraries_imported"`
 	backup.ImportedIndexes
 }
 
@@ -54,6 +56,7 @@ type Import struct {
 	pinning   slots.Pinning
 	owners    [slots.Count]*topology.Node
 	indexes   backup.ImportIndexes
+	libraries topology.LibrarySet // of the source
 
 	// The state of Run.
 	db      int                             // whose keys are being sent

@@ -16,6 +16,7 @@ import (
 	"clusternode/internal/admin/tenants"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/tenant"
+	"clusternode/internal/vfs"
 )
 
 // passwordsFile keeps the generated passwords in --dir, so that the URLs stay valid. The cluster has only their hashes.
@@ -92,16 +93,7 @@ func (o *localOptions) savePasswords() error {
 	}
 	path := filepath.Join(o.dir, passwordsFile)
 	text, _ := json.MarshalIndent(o.passwords, "", "  ") // it has only strings
-	f, err := os.CreateTemp(o.dir, passwordsFile)
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name())
-	_, err = f.Write(append(text, '\n'))
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
+	return vfs.Replace(vfs.OS, o.dir, path+".tmp", path, append(text, '\n'))
 }
 
 // addTenants adds the missing tenants, and waits until every node accepts them.

@@ -105,6 +105,9 @@ func (j *job) command(args [][]byte, raw []byte) (err error) {
 	case "function|load", "function|delete", "function|flush", "function|restore":
 		return j.code.add(record{unit: functionsUnit}, raw)
 	case "flushall":
+		if err := checkFlush(args); err != nil {
+			return err
+		}
 		j.origins.flushed = true
 		j.indexes = indexChanges{flushed: true}
 		if j.writes.size > 0 && j.tenants.size == 0 {
@@ -112,8 +115,8 @@ func (j *job) command(args [][]byte, raw []byte) (err error) {
 		}
 		return j.writes.reset()
 	case "flushdb":
-		if !j.covers(j.db) {
-			return nil
+		if err := checkFlush(args); err != nil || !j.covers(j.db) {
+			return err
 		}
 		j.origins.changed[j.db] = noOrigin
 		j.indexes.steps = append(j.indexes.steps, indexStep{db: j.db})
@@ -140,6 +143,16 @@ func (j *job) command(args [][]byte, raw []byte) (err error) {
 		return nil
 	}
 	return j.write(spec, args, raw)
+}
+
+// checkFlush refuses an unknown option, which may have limited the deletion.
+func checkFlush(args [][]byte) error {
+	for _, option := range args[1:] {
+		if !core.EqualFold(option, "sync") && !core.EqualFold(option, "async") {
+			return fmt.Errorf("%.40s has the unknown option %.40q: use a newer clusternode", args[0], option)
+		}
+	}
+	return nil
 }
 
 // undoRename gives a command its original name, and returns its bytes.
@@ -198,7 +211,7 @@ func (j *job) begin(name string, args int) *resp.Writer {
 // write copies a command with keys. Its bytes stay the same, because the letter case of a JSON command selects a dialect.
 func (j *job) write(spec *core.Spec, args [][]byte, raw []byte) error {
 	var ok bool
-	if j.keys, ok = spec.KeyPositions(args, j.keys[:0]); !ok || len(j.keys) == 0 {
+	if j.keys, ok = spec.Replayed().KeyPositions(args, j.keys[:0]); !ok || len(j.keys) == 0 {
 		return errMalformed
 	}
 	first := identify(j.Pinning, j.db, args[j.keys[0].Arg])

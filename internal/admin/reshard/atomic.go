@@ -11,7 +11,6 @@ import (
 	"clusternode/internal/admin/client"
 	"clusternode/internal/admin/topology"
 	"clusternode/internal/command/errtext"
-	"clusternode/resp"
 	"clusternode/slots"
 )
 
@@ -28,7 +27,7 @@ const (
 	AtomicAttempts = 5
 )
 
-// errNotListed is in the chain of the error for a node whose CLUSTER GETSLOTMIGRATIONS has no export.
+// errNotListed is in the chain of the error for a node whose CLUSTER GETSLOTMIGRATIONS lacks an export.
 var errNotListed = errors.New("does not list the migration that it started")
 
 // supportsAtomicMigration reports whether a node has CLUSTER MIGRATESLOTS.
@@ -63,7 +62,7 @@ func (m *Mover) migrateAtomically(from, to *topology.Node, group []slots.Slot) e
 	command = append(command, "NODE", to.ID)
 	for try := 1; ; try++ {
 		err := m.retryUntilTargetIsSynchronous(to, func() error {
-			return m.retryUntilStandbysReplicate(func() error { return m.startAndWait(from, command, group[0]) })
+			return m.retryUntilStandbysReplicate(func() error { return m.startAndWait(export{from, to.ID, group[0]}, command) })
 		})
 		var failed abortedError
 		switch {
@@ -141,67 +140,95 @@ func (m *Mover) retryUntilStandbysReplicate(migrate func() error) error {
 	}
 }
 
+// export identifies an atomic migration among those of its source. Only one at a time can have a slot.
+type export struct {
+	from   *topology.Node
+	target string     // a node ID
+	first  slots.Slot // the first slot of the group
+}
+
+// exportStatus is what CLUSTER GETSLOTMIGRATIONS says about an export.
+type exportStatus struct {
+	state, message string
+	othersRun      bool // the source has further exports that have not ended
+}
+
+func hasEnded(state string) bool {
+	return state == "success" || state == "failed" || state == "cancelled"
+}
+
 // startAndWait sends CLUSTER MIGRATESLOTS and polls until the migration has ended. If the reply is lost, the slot first
 // shows whether the command has run.
-func (m *Mover) startAndWait(from *topology.Node, migrateSlots []string, first slots.Slot) error {
-	started := func() (bool, error) { return hasStartedExport(from, first) }
-	if err := from.Conn.Ensure(migrateSlots, started); err != nil {
+func (m *Mover) startAndWait(e export, migrateSlots []string) error {
+	if err := e.from.Conn.Ensure(migrateSlots, e.hasStarted); err != nil {
 		return err
 	}
 	for cancelled := false; ; time.Sleep(pollInterval) {
-		state, text, err := lastExport(from)
-		if err != nil {
+		status, err := e.status()
+		switch {
+		case err != nil:
 			return err
-		}
-		switch state {
-		case "success":
+		case status.state == "success":
 			return nil
-		case "failed", "cancelled":
-			return abortedError{text}
+		case hasEnded(status.state):
+			return abortedError{status.message}
 		}
-		if m.Access.Ctx.Err() != nil && !cancelled {
+		if m.Access.Ctx.Err() != nil && !cancelled && !status.othersRun { // the command cancels all exports
 			cancelled = true
 			cancel := [][]string{{"CLUSTER", "CANCELSLOTMIGRATIONS"}}
-			if _, err := from.Conn.Exchange(client.Timeout, cancel); err != nil {
+			if _, err := e.from.Conn.Exchange(client.Timeout, cancel); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// hasStartedExport reports whether the node is migrating a slot atomically, or has given it away.
-func hasStartedExport(n *topology.Node, slot slots.Slot) (bool, error) {
-	state, _, err := lastExport(n)
+// hasStarted reports whether the source is migrating the slots, or has given them away.
+func (e export) hasStarted() (bool, error) {
+	status, err := e.status()
 	switch {
 	case errors.Is(err, errNotListed):
 		return false, nil
 	case err != nil:
 		return false, err
-	case state != "success" && state != "failed" && state != "cancelled":
+	case !hasEnded(status.state):
 		return true, nil
 	}
-	if err := n.Refresh(); err != nil {
+	if err := e.from.Refresh(); err != nil {
 		return false, err
 	}
-	return !n.Slots.Has(slot), nil
+	return status.state == "success" && !e.from.Slots.Has(e.first), nil
 }
 
-// lastExport returns the state and the message of the latest atomic migration from a node.
-func lastExport(n *topology.Node) (state, text string, err error) {
-	replies, err := n.Conn.Exchange(client.Timeout, [][]string{{"CLUSTER", "GETSLOTMIGRATIONS"}})
-	if err != nil {
-		return "", "", err
+// status describes the latest export of the first slot to the target.
+func (e export) status() (status exportStatus, err error) {
+	replies, err := e.from.Conn.Exchange(client.Timeout, [][]string{{"CLUSTER", "GETSLOTMIGRATIONS"}})
+	if err != nil || strings.HasPrefix(replies[0].Str, "LOADING") {
+		// A node that has given away its last slot loads the data of the new owner, as its replica.
+		return status, err
 	}
-	if strings.HasPrefix(replies[0].Str, "LOADING") {
-		// The node has given away its last slot, and is loading the data of the new owner as its replica.
-		return "", "", nil
+	found := false
+	for _, entry := range replies[0].Elems { // the newest first
+		fields := client.FieldTexts(entry)
+		switch {
+		case fields["operation"] != "EXPORT":
+		case !found && fields["target_node"] == e.target && listsSlot(fields["slot_ranges"], e.first):
+			found, status.state, status.message = true, fields["state"], fields["message"]
+		case !hasEnded(fields["state"]):
+			status.othersRun = true
+		}
 	}
-	at := slices.IndexFunc(replies[0].Elems, func(v resp.Value) bool {
-		return client.FieldOf(v, "operation") == "EXPORT"
+	if !found {
+		return status, fmt.Errorf("CLUSTER GETSLOTMIGRATIONS: %s %w", e.from.Addr, errNotListed)
+	}
+	return status, nil
+}
+
+// listsSlot reports whether a slot is in ranges such as "0-5 7-7".
+func listsSlot(ranges string, slot slots.Slot) bool {
+	return slices.ContainsFunc(strings.Fields(ranges), func(text string) bool {
+		var r slots.Range
+		_, err := fmt.Sscanf(text, "%d-%d", &r.First, &r.Last)
+		return err == nil && r.First <= slot && slot <= r.Last
 	})
-	if at < 0 {
-		return "", "", fmt.Errorf("CLUSTER GETSLOTMIGRATIONS: %s %w", n.Addr, errNotListed)
-	}
-	last := replies[0].Elems[at]
-	return client.FieldOf(last, "state"), client.FieldOf(last, "message"), nil
 }

@@ -116,24 +116,33 @@ func (v *View) settingWarnings(reports []nodeHealth) (out []Problem) {
 		}
 		out = append(out, Problem{health.SettingsDiffer, text})
 	}
-	for _, name := range health.ClusterSettings {
+	// usual returns the first of the nodes whose value is the most common one in the cluster.
+	usual := func(name string, nodes []*Node) *Node {
 		votes := map[string]int{}
 		for _, n := range v.Nodes {
 			if value, has := settings[n][name]; has {
 				votes[value]++
 			}
 		}
-		usual := slices.MaxFunc(v.Nodes, func(a, b *Node) int { return cmp.Compare(votes[settings[a][name]], votes[settings[b][name]]) })
+		return slices.MaxFunc(nodes, func(a, b *Node) int {
+			return cmp.Compare(votes[settings[a][name]], votes[settings[b][name]])
+		})
+	}
+	for _, name := range health.ClusterSettings {
 		effect := "These nodes react differently to a failure."
 		if name == health.VersionSetting {
 			effect = "Clients turn off features, such as client-side caching, on a node that reports the older version."
 		}
-		compare(name, usual, v.Nodes, effect)
+		compare(name, usual(name, v.Nodes), v.Nodes, effect)
 	}
 	for _, p := range v.owners() {
-		shard := append(v.ReplicasOf(p.ID), p)
+		shard := append([]*Node{p}, v.ReplicasOf(p.ID)...)
 		for _, name := range health.ShardSettings {
-			compare(name, p, shard, "A failover would change it.")
+			model := usual(name, shard)
+			if name == "maxmemory" { // the shard's data may need more than other shards have
+				model = p
+			}
+			compare(name, model, shard, "A failover would change it.")
 		}
 	}
 	return out

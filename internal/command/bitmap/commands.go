@@ -1,6 +1,8 @@
 package bitmap
 
 import (
+	"math"
+
 	"clusternode/internal/command/core"
 	stringcmd "clusternode/internal/command/strings"
 	"clusternode/keyspace"
@@ -44,7 +46,9 @@ func bitOffset(c *core.Ctx, arg []byte, width int) (offset int64, ok bool) {
 		arg, scale = arg[1:], int64(width)
 	}
 	offset, ok = resp.ParseInt(arg)
-	offset *= scale // may wrap around, as it does in Redis
+	// Redis 8.8 and release 0.6.0 have let the product wrap around, and have replicated the command.
+	ok = ok && (offset >= 0 && offset <= math.MaxInt64/scale || core.FromPrimary(c))
+	offset *= scale
 	if !ok || offset < 0 || offset>>3 >= stringcmd.MaxString(c) {
 		c.W.Error(errBitOffset)
 		return 0, false

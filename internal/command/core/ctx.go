@@ -374,6 +374,10 @@ func IsExpired(c *Ctx, e keyspace.Entry) bool {
 // slot migration. Such a command has already run there, and must have the same result here.
 func FromPrimary(c *Ctx) bool { return c.C.Flags&(ClientPrimary|ClientImports) != 0 }
 
+// ForeignSort is the spelling of a SORT that Redis or Valkey has replicated. Such a mark is stored in AOF files, as for
+// the JSON commands.
+const ForeignSort = "sOrT"
+
 // Touch records an access for LRU or LFU, unless the client has CLIENT NO-TOUCH on.
 func Touch(c *Ctx, e keyspace.Entry) {
 	if c.C.Flags&ClientNoTouch == 0 {

@@ -44,6 +44,8 @@ type Events interface {
 	Expired(c *Ctx, k *Key)
 	// Flushed: the keys of a database, or of all, are gone. The world is stopped.
 	Flushed(c *Ctx)
+	// Swapped means that two databases have exchanged their keys. The global lock is held.
+	Swapped(c *Ctx)
 }
 
 // Attention says what somebody listens for, so that nobody pays for what
@@ -103,6 +105,18 @@ func (c *Ctx) Signal(k *Key) {
 	if c.KS.Compression().Noting() {
 		k.Part.NoteWrite(k.Hash, k.Bytes)
 	}
+}
+
+// ChangedMetadata is Changed for n changes that give a blocked client nothing to read, such as those of a consumer group.
+func (c *Ctx) ChangedMetadata(k *Key, n int) {
+	if n == 0 {
+		return
+	}
+	k.Part.Changed(k.Hash, k.Bytes)
+	if Attention(c.Env.Attention.Load())&AttendTracking != 0 {
+		c.Env.Events.Changed(c, k)
+	}
+	c.Dirty(n)
 }
 
 // ChangedUnindexed is Changed for a change that no keyspace.Observer needs, such as a new sample of a

@@ -60,13 +60,16 @@ func (s *Spec) In(env *Env, db int) *Spec {
 // Variant combines For and In. The flush of a pinned tenant locks only its slot, so that it neither stops other
 // tenants nor waits for their scripts.
 func (s *Spec) Variant(env *Env, c *Client, db int) *Spec {
-	if s.pinned == nil && db < slots.FirstTenantDB {
+	if s.pinned == nil && s.replayed == nil && db < slots.FirstTenantDB {
 		return s
 	}
 	return s.variant(env, c, db)
 }
 
 func (s *Spec) variant(env *Env, c *Client, db int) *Spec {
+	if s.replayed != nil && c.Has(ClientPrimary|ClientImports) {
+		return s.replayed
+	}
 	if s.slotFlush != nil && env.ClusterDatabases > 0 && s.flushedTenant(c, db).Pinned() {
 		return s.slotFlush
 	}

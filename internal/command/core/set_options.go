@@ -34,8 +34,7 @@ const (
 )
 
 // setWords are the options by name with what they do not go together with. An
-// option may be repeated; the last time counts. As in Redis 8.8, NX and XX may
-// follow a comparison, but not precede it.
+// option may be repeated; the last time counts.
 var setWords = [...]struct {
 	word     string
 	flag     SetFlags

@@ -34,6 +34,8 @@ type Spec struct {
 	// FindKeys overrides Keys for commands that key specifications cannot describe. It appends the
 	// positions of the keys in args to out, or returns false for a malformed command.
 	FindKeys func(args [][]byte, out []KeyPos) ([]KeyPos, bool)
+	// FindReplayedKeys replaces FindKeys for a replication stream or an AOF, if earlier releases found other keys.
+	FindReplayedKeys func(args [][]byte, out []KeyPos) ([]KeyPos, bool)
 	// Cost estimates the duration of a call in nanoseconds. It runs with the locks held and must be
 	// cheap. A call that would occupy an event loop for more than a millisecond runs on a worker
 	// goroutine instead. If Cost is nil, all calls are assumed to be short.
@@ -68,10 +70,11 @@ type Spec struct {
 	// OnlyCats means that Flags imply no ACL category, as for some commands of Redis' modules.
 	OnlyCats bool
 
-	alias  string // a second name of a subcommand, which COMMAND does not list
-	parent *Spec
-	id     int    // index into per-command statistics
-	full   string // "config|get"
+	alias    string // a second name of a subcommand, which COMMAND does not list
+	parent   *Spec
+	replayed *Spec  // see FindReplayedKeys
+	id       int    // index into per-command statistics
+	full     string // "config|get"
 	// Most commands have a single range of keys, cached here: the positions are first, first+step
 	// and so on up to last. A negative last counts from the end. If step is 0, use Keys.
 	first, last, step int

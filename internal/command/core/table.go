@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math/bits"
@@ -89,7 +90,15 @@ func (t *Table) register(s *Spec) {
 	s.id = len(t.all)
 	t.all = append(t.all, s)
 	s.preparePinned()
+	if s.FindReplayedKeys != nil {
+		replayed := *s
+		replayed.FindKeys = s.FindReplayedKeys
+		s.replayed = &replayed
+	}
 }
+
+// Replayed returns the spec that runs a command from a replication stream or an AOF.
+func (s *Spec) Replayed() *Spec { return cmp.Or(s.replayed, s) }
 
 // Len is the number of commands and subcommands; IDs are below it.
 func (t *Table) Len() int { return len(t.all) }

@@ -101,7 +101,7 @@ var makers = map[string]func(r *rand.Rand) [][]string{
 			}
 			out = append(out, c)
 		}
-		out = append(out, []string{"XGROUP", "CREATE", "k", "g", "0"}, []string{"XGROUP", "CREATE", "k", "h", "1001-1", "ENTRIESREAD", "4"})
+		out = append(out, []string{"XGROUP", "CREATE", "k", "g", "0"}, []string{"XGROUP", "CREATE", "k", "h", "1001-1", "ENTRIESREAD", "1"})
 		for _, consumer := range []string{"alice", "bob"} {
 			out = append(out, []string{"XREADGROUP", "GROUP", "g", consumer, "COUNT", strconv.Itoa(r.IntN(10) + 1), "STREAMS", "k", ">"})
 		}

@@ -27,7 +27,8 @@ var SortSpecs = []*core.Spec{
 	{Name: "sort", Arity: -2, Flags: core.Write | core.DenyOOM | core.MovableKeys,
 		Cats:     core.CatSet | core.CatSortedSet | core.CatList | core.CatDangerous,
 		Keys:     []core.KeySpec{core.One(1, core.KeyRO|core.KeyAccess), sortPatternKeys, {Flags: core.KeyOW | core.KeyUpdate, Notes: sortStoreNotes, UnknownBegin: true, UnknownFind: true}},
-		FindKeys: sortKeys, Roams: sortRoams, Cost: costOfSort, Handler: func(c *core.Ctx) { sortKey(c, false) }},
+		FindKeys: sortKeys, FindReplayedKeys: replayedSortKeys, Roams: sortRoams, Cost: costOfSort,
+		Handler: func(c *core.Ctx) { sortKey(c, false) }},
 	{Name: "sort_ro", Arity: -2, Flags: core.ReadOnly | core.MovableKeys,
 		Cats:     core.CatSet | core.CatSortedSet | core.CatList | core.CatDangerous,
 		Keys:     []core.KeySpec{core.One(1, core.KeyRO|core.KeyAccess), sortPatternKeys},
@@ -41,14 +42,25 @@ func sortRoKeys(args [][]byte, out []core.KeyPos) ([]core.KeyPos, bool) {
 	return append(out, core.KeyPos{Arg: 1, Flags: core.KeyRO | core.KeyAccess}), true
 }
 
-// sortKeys finds the target of the last STORE as Redis does, which passes over
-// the arguments of the other options.
 func sortKeys(args [][]byte, out []core.KeyPos) ([]core.KeyPos, bool) {
-	if len(args) < 2 {
-		return out, false
+	return appendSortKeys(out, args, sortTarget(args, true))
+}
+
+// replayedSortKeys follows release 0.6.0, which took a target that is spelled like an option for that option too.
+func replayedSortKeys(args [][]byte, out []core.KeyPos) ([]core.KeyPos, bool) {
+	return appendSortKeys(out, args, sortTarget(args, string(args[0]) == core.ForeignSort))
+}
+
+func appendSortKeys(out []core.KeyPos, args [][]byte, target int) ([]core.KeyPos, bool) {
+	out, ok := sortRoKeys(args, out)
+	if target > 0 {
+		out = append(out, core.KeyPos{Arg: target, Flags: core.KeyOW | core.KeyUpdate})
 	}
-	out = append(out, core.KeyPos{Arg: 1, Flags: core.KeyRO | core.KeyAccess})
-	target := 0
+	return out, ok
+}
+
+// sortTarget returns the index of the argument of the last STORE, or 0.
+func sortTarget(args [][]byte, skipsTargets bool) (target int) {
 	for i := 2; i < len(args); i++ {
 		switch a := args[i]; {
 		case core.EqualFold(a, "limit"):
@@ -57,12 +69,12 @@ func sortKeys(args [][]byte, out []core.KeyPos) ([]core.KeyPos, bool) {
 			i++
 		case core.EqualFold(a, "store") && i+1 < len(args):
 			target = i + 1
+			if skipsTargets {
+				i++
+			}
 		}
 	}
-	if target > 0 {
-		out = append(out, core.KeyPos{Arg: target, Flags: core.KeyOW | core.KeyUpdate})
-	}
-	return out, true
+	return target
 }
 
 // sortRoams reports whether there may be a pattern.
@@ -282,8 +294,11 @@ func (s *sorter) reply() {
 func (s *sorter) store(k *core.Key) {
 	c := s.c
 	n := len(s.items) * max(len(s.o.gets), 1)
+	replaysOtherwise := sortTarget(c.Args, false) != sortTarget(c.Args, true)
 	if n == 0 {
-		core.DeleteKey(c, k)
+		if core.DeleteKey(c, k) && replaysOtherwise {
+			c.Rewrite(core.ServerDelCommand(c), k.Bytes)
+		}
 		c.W.Int(0)
 		return
 	}
@@ -306,7 +321,7 @@ func (s *sorter) store(k *core.Key) {
 	c.Notify(core.NotifyList, "sortstore", k)
 	c.Dirty(n - 1)
 	c.W.Int(int64(n))
-	if s.o.local {
+	if s.o.local || replaysOtherwise {
 		propagateList(c, k)
 	}
 }

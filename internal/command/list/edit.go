@@ -30,7 +30,10 @@ func lset(c *core.Ctx) {
 		c.W.Error(resp.ErrOOM)
 		return
 	}
-	at, ok := elementAt(int64(int32(i)), l.Len()) // Redis 7.2 takes the low 32 bits
+	if core.FromPrimary(c) { // Redis 7.2 and release 0.6.0 have used the low 32 bits, and have replicated the index
+		i = int64(int32(i))
+	}
+	at, ok := elementAt(i, l.Len())
 	if !ok {
 		c.W.Error(resp.ErrOutOfRange)
 		return

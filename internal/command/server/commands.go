@@ -99,6 +99,9 @@ func swapDB(c *core.Ctx) {
 	}
 	if a != b {
 		c.KS.SwapDB(int(a), int(b))
+		if c.Env.Events != nil {
+			c.Env.Events.Swapped(c)
+		}
 		core.WakeBlockedClients(c, int(a))
 		core.WakeBlockedClients(c, int(b))
 	}

@@ -372,8 +372,12 @@ func xsetid(c *core.Ctx) {
 	if !maxDeleted.IsZero() {
 		s.SetMaxDeletedID(maxDeleted)
 	}
-	c.Dirty(1) // its watchers need not know
+	c.ChangedMetadata(k, 1)
 	c.Notify(core.NotifyStream, "xsetid", k)
+	if capGroups(c, &s) != nil {
+		c.W.Error(resp.ErrOOM)
+		return
+	}
 	c.W.OK()
 }
 

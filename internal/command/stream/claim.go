@@ -141,7 +141,7 @@ func xclaim(c *core.Ctx) {
 				propagateDropped(c, &c.Keys[0], &g, &p)
 				raised = raised && p.Nacked() // XACK does not carry the last ID
 				_, err = g.Acknowledge(id)
-				c.Dirty(1)
+				c.ChangedMetadata(&c.Keys[0], 1)
 			}
 		case found:
 			_, err = claimOne(c, &list, &s, &g, &consumer, &o, p)
@@ -158,7 +158,7 @@ func xclaim(c *core.Ctx) {
 	}
 	if raised && list.Len == 0 { // no claim has told it
 		propagateGroup(c, &c.Keys[0], &g)
-		c.Dirty(1)
+		c.ChangedMetadata(&c.Keys[0], 1)
 	}
 	if err != nil {
 		c.W.Buf = c.W.Buf[:mark]
@@ -192,7 +192,7 @@ func claimOne(c *core.Ctx, list *core.BulkList, s *object.Stream, g *object.Stre
 	}
 	list.Len++
 	consumer.SetActive(c.Now)
-	c.Dirty(1)
+	c.ChangedMetadata(&c.Keys[0], 1)
 	return true, nil
 }
 
@@ -263,7 +263,7 @@ func xautoclaim(c *core.Ctx) {
 			propagateDropped(c, &c.Keys[0], &g, &p)
 			_, err = g.Acknowledge(p.ID)
 			deleted = append(deleted, p.ID)
-			c.Dirty(1)
+			c.ChangedMetadata(&c.Keys[0], 1)
 		}
 		if err != nil {
 			c.W.Buf = c.W.Buf[:mark]

@@ -162,7 +162,6 @@ func TestReadLastEntry(t *testing.T) {
 func migrated(n *commandtest.Node) *commandtest.Node {
 	var out bytes.Buffer
 	w := aof.NewCommandWriter(&out)
-	w.KeepDeletedPending = true
 	n.WriteKeys(w, w.SelectDB)
 	require.NoError(n.T, w.Close())
 	return commandtest.TwinFrom(n, out.Bytes())

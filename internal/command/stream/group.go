@@ -22,11 +22,9 @@ func noKeyOrGroup(key, group []byte) string {
 	return "NOGROUP No such key '" + resp.Quoted(key) + "' or consumer group '" + resp.Quoted(group) + "'"
 }
 
-// groupEvent reports a change of a group of the command's stream. Watchers of a
-// key are told of changes of its entries, not of its groups: those count as
-// changes, no more.
+// groupEvent reports a change of a group of the command's stream.
 func groupEvent(c *core.Ctx, event string) {
-	c.Dirty(1)
+	c.ChangedMetadata(&c.Keys[0], 1)
 	c.Notify(core.NotifyStream, event, &c.Keys[0])
 }
 
@@ -262,6 +260,6 @@ func xack(c *core.Ctx) {
 			n++
 		}
 	}
-	c.Dirty(n)
+	c.ChangedMetadata(&c.Keys[0], n)
 	c.W.Int(int64(n))
 }

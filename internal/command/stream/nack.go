@@ -109,7 +109,7 @@ func xnack(c *core.Ctx) {
 		n++
 	}
 	if n > 0 {
-		c.Dirty(n)
+		c.ChangedMetadata(&c.Keys[0], n)
 		k.Part.MarkStream(k.Hash, k.Bytes)
 		wakeClaimers(c, k, &g)
 	}

@@ -266,14 +266,14 @@ func readForGroup(c *core.Ctx, list *core.BulkList, k *core.Key, from object.Str
 	}
 	if created {
 		propagateConsumer(c, k, &g, o.consumer)
-		c.Dirty(1)
+		c.ChangedMetadata(k, 1)
 		c.Notify(core.NotifyStream, "xgroup-createconsumer", k)
 	}
 	consumer.SetSeen(c.Now)
 	if from != object.MaxStreamID {
 		from, _ = from.Next()
 		startStream(c, list, k)
-		c.Dirty(1)
+		c.ChangedMetadata(k, 1)
 		return replyHistory(c, k, &s, &g, &consumer, from, o.count)
 	}
 	var idle []object.StreamPending
@@ -289,7 +289,7 @@ func readForGroup(c *core.Ctx, list *core.BulkList, k *core.Key, from object.Str
 		return true
 	}
 	startStream(c, list, k)
-	c.Dirty(1)
+	c.ChangedMetadata(k, 1)
 	entries := core.NewBulkList(c.W)
 	if reclaim(c, &entries, k, &s, &g, &consumer, idle) != nil {
 		c.W.Error(resp.ErrOOM)

@@ -169,7 +169,7 @@ func acknowledge(c *core.Ctx, s *object.Stream, group []byte, id object.StreamID
 	}
 	if was, err = g.Acknowledge(id); was {
 		propagateAck(c, &c.Keys[0], group, id)
-		c.Dirty(1)
+		c.ChangedMetadata(&c.Keys[0], 1)
 	}
 	return was, err
 }

@@ -25,7 +25,9 @@ func parseSetOptions(c *core.Ctx, args [][]byte, in core.SetCommands) (o setOpti
 			// Redis 8.8 and Valkey replicate EX 1 EX 2 as EX 1 PXAT time.
 			f, o.flags = core.OptPXAT, o.flags&^core.OptExpiry
 		}
-		if f == 0 {
+		// Redis 8.8 has accepted and replicated NX or XX after a comparison.
+		conflicts := f&(core.OptNX|core.OptXX) != 0 && o.flags&core.OptCompare != 0 && !core.FromPrimary(c)
+		if f == 0 || conflicts {
 			return o, false
 		}
 		if f&(core.OptExpiry|core.OptCompare) != 0 {

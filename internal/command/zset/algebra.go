@@ -238,11 +238,12 @@ func zalgebra(c *core.Ctx, op, at int) {
 	}
 	w := scoredWorkspaces.Get()
 	defer scoredWorkspaces.Put(w)
+	replaysOtherwise := o.count
 	switch op &^ zstore {
 	case zunion:
 		unite(w, src, o.aggregate)
 	case zinter:
-		intersect(w, src, o.aggregate)
+		replaysOtherwise = intersect(w, src, o.aggregate, core.FromPrimary(c)) || replaysOtherwise
 	case zdiff:
 		subtract(w, src)
 	}
@@ -251,7 +252,7 @@ func zalgebra(c *core.Ctx, op, at int) {
 	if op&zstore != 0 {
 		before := c.Stats.Dirty
 		StoreScored(c, &c.Keys[0], [...]string{"zunionstore", "zinterstore", "zdiffstore"}[op&^zstore], list)
-		if o.count && c.Stats.Dirty > before {
+		if replaysOtherwise && c.Stats.Dirty > before {
 			PropagateScored(c, &c.Keys[0], list)
 		}
 		return
@@ -307,15 +308,24 @@ func eachCommon(src []zsource, f func(m []byte, scores []float64) bool) {
 	})
 }
 
-func intersect(w *core.Workspace[Scored], src []zsource, aggregate func(a, b float64) float64) {
+// intersect counts an infinite score with the weight 0 as 0. Redis 8.8 and release 0.6.0 have done so only in the first
+// source, and so does a replayed command. hadNaN reports whether that makes a difference.
+func intersect(
+	w *core.Workspace[Scored], src []zsource, aggregate func(a, b float64) float64, replayed bool,
+) (hadNaN bool) {
 	eachCommon(src, func(m []byte, scores []float64) bool {
 		score := src[0].weighted(scores[0])
 		for i := 1; i < len(src); i++ {
-			score = aggregate(score, src[i].product(scores[i]))
+			term := src[i].product(scores[i])
+			if math.IsNaN(term) && !replayed {
+				term, hadNaN = 0, true
+			}
+			score = aggregate(score, term)
 		}
 		addScored(w, m, score)
 		return true
 	})
+	return hadNaN
 }
 
 func countCommon(src []zsource, limit int64) (n int64) {

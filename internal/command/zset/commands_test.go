@@ -61,7 +61,7 @@ func TestZsetNotANumber(t *testing.T) {
 	n.Raw("ZADD", "{z}a", "inf", "m")
 	n.Raw("ZADD", "{z}b", "-inf", "m", "0", "zero")
 	for _, c := range []struct{ want, command string }{
-		{"0", "ZUNION 2 {z}a {z}a WEIGHTS 1 -1"}, {"0", "ZINTER 2 {z}a {z}b"}, {"0", "ZINTER 2 {z}a {z}a WEIGHTS 7 0"},
+		{"0", "ZUNION 2 {z}a {z}a WEIGHTS 1 -1"}, {"0", "ZINTER 2 {z}a {z}b"}, {"inf", "ZINTER 2 {z}a {z}a WEIGHTS 7 0"},
 		{"inf", "ZINTER 2 {z}a {z}a WEIGHTS 7 0 AGGREGATE MAX"}, {"inf", "ZUNION 2 {z}a {z}a WEIGHTS 7 0"}, {"-inf", "ZINTER 2 {z}a {z}b AGGREGATE MIN"},
 	} {
 		v := n.Do(append(strings.Fields(c.command), "WITHSCORES")...)

@@ -74,6 +74,10 @@ func parseScoreBound(b []byte) (s scoreBound, ok bool) {
 	return s, err == nil || err == strconv.ErrRange && !math.IsNaN(f)
 }
 
+func lacksNumber(bound []byte) bool {
+	return len(core.CString(bytes.TrimPrefix(bound, []byte("(")))) == 0
+}
+
 // lexBound is one end of a range of members.
 type lexBound struct {
 	member []byte
@@ -119,6 +123,10 @@ const (
 // parseEnds reads the ends of a range; ok is false after an error was replied.
 func parseEnds(c *core.Ctx, by int, lo, hi []byte) (r zrangeEnds, ok bool) {
 	r, problem := readEnds(by, lo, hi)
+	// Redis 8.8 and release 0.6.0 have taken a missing number for 0, and have replicated the command.
+	if by == byScore && (lacksNumber(lo) || lacksNumber(hi)) && !core.FromPrimary(c) {
+		problem = errScoreBound
+	}
 	if problem != "" {
 		c.W.Error(problem)
 	}

@@ -98,7 +98,8 @@ func scanCost(c *core.Ctx) int64 {
 
 func lastItemsCost(c *core.Ctx) int64 {
 	n, _ := resp.ParseInt(c.Args[2])
-	return visitCost(c, uint64(max(n, 0)))
+	a := peek(c)
+	return visitCost(c, uint64(max(n, 0))) + int64(min(uint64(max(n, 0)), a.length, maxLastItems))
 }
 
 func deleteRangeCost(c *core.Ctx) int64 {

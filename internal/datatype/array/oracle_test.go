@@ -49,6 +49,18 @@ func (p *pair) same(args ...string) testserver.Value {
 	return replies[0]
 }
 
+// lastItemsWasCorrected reports whether Redis 8.12 answers ARLASTITEMS differently from 8.8, which returns at most as
+// many positions as there are elements, and includes deleted positions after the last element.
+func (p *pair) lastItemsWasCorrected(key, count string) bool {
+	number := func(text string) uint64 {
+		n, _ := strconv.ParseUint(text, 10, 64) // an error counts as 0
+		return n
+	}
+	elements, length := number(p.same("ARCOUNT", key).Str), number(p.same("ARLEN", key).Str)
+	next := p.same("ARNEXT", key)
+	return number(count) > elements && elements < length || next.Null || number(next.Str) > length
+}
+
 var randomCommands = strings.Split("ARSET k i v*|ARSET k i v|ARSET k i v|ARMSET k i v i v|ARINSERT k v*|ARRING k size v|ARRING k size v*|ARSEEK k i|"+
 	"ARDEL k i i|ARDELRANGE k i i|ARGET k i|ARMGET k i i|ARGETRANGE k i i|ARSCAN k i i|ARSCAN k i i LIMIT n|ARLASTITEMS k n|ARLASTITEMS k n REV|"+
 	"ARCOUNT k|ARLEN k|ARNEXT k|AROP k i i SUM|AROP k i i MIN|AROP k i i MAX|AROP k i i AND|AROP k i i OR|AROP k i i XOR|AROP k i i USED|"+
@@ -91,6 +103,9 @@ func TestRandomCommands(t *testing.T) {
 			}
 			if args[0] != "DUMP" && r.IntN(6) == 0 {
 				args = damage(r, args)
+			}
+			if args[0] == "ARLASTITEMS" && len(args) > 2 && p.lastItemsWasCorrected(args[1], args[2]) {
+				continue
 			}
 			if reply := p.same(args...); args[0] == "DUMP" && !reply.Null {
 				p.same("RESTORE", "k", "0", reply.Str, "REPLACE")

@@ -108,6 +108,9 @@ func (a *view) replySpan(w *resp.Writer, s span) {
 	nullsUpTo(s.hi - s.lo + 1)
 }
 
+// maxLastItems bounds the reply of ARLASTITEMS for a sparse array, in which most items are null.
+const maxLastItems = 1_000_000
+
 func arlastitems(c *core.Ctx) {
 	count, ok := resp.ParseInt(c.Args[2])
 	reverse := len(c.Args) == 4
@@ -129,9 +132,13 @@ func arlastitems(c *core.Ctx) {
 	if !ok {
 		return
 	}
-	n := min(uint64(count), a.count)
+	n := min(uint64(count), a.length)
+	if n > max(a.count, maxLastItems) {
+		c.W.Error("ERR count exceeds maximum of " + core.Decimal(maxLastItems) + " items")
+		return
+	}
 	c.W.Array(int(n))
-	spans := a.recent(a.newest(), n)
+	spans := a.recent(min(a.newest(), a.length-1), n)
 	if reverse {
 		slices.Reverse(spans)
 	}

@@ -16,6 +16,9 @@ func Polygon(vertices []Point) Shape {
 	s := Shape{Vertices: vertices}
 	s.Center = Point{Lon: degrees(atan2(y, x)), Lat: degrees(atan2(z, math.Sqrt(float64(x*x)+float64(y*y))))}
 	b := s.polygonBounds()
+	if !s.Center.Valid() { // no geohash cell has it
+		s.Center = Point{Lon: (b.MinLon + b.MaxLon) / 2, Lat: (b.MinLat + b.MaxLat) / 2}
+	}
 	for _, corner := range [...]Point{{b.MinLon, b.MinLat}, {b.MinLon, b.MaxLat}, {b.MaxLon, b.MinLat}, {b.MaxLon, b.MaxLat}} {
 		s.Radius = max(s.Radius, Distance(s.Center, corner))
 	}

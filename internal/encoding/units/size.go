@@ -3,6 +3,7 @@ package units
 import (
 	"fmt"
 	"math/big"
+	"math/bits"
 	"regexp"
 	"strings"
 	"sync"
@@ -40,4 +41,13 @@ func ParseSize(text string) (int64, error) {
 		return 0, fmt.Errorf("the size %q is too large", text)
 	}
 	return bytes.Int64(), nil
+}
+
+// FormatSize formats a number of bytes with a binary unit, such as "1.5 GiB".
+func FormatSize(bytes int64) string {
+	if bytes < 1<<10 {
+		return fmt.Sprintf("%d B", bytes)
+	}
+	exponent := (bits.Len64(uint64(bytes)) - 1) / 10
+	return fmt.Sprintf("%.1f %ciB", float64(bytes)/float64(int64(1)<<(10*exponent)), " KMGTPE"[exponent])
 }

@@ -1,6 +1,7 @@
 package valuecodec
 
 import (
+	"bytes"
 	"fmt"
 	"runtime"
 )
@@ -46,14 +47,26 @@ func (d *Dictionary) Size() int {
 }
 
 // Compress appends the compressed form of src to dst, and returns the result. It appends at most len(src) bytes:
-// a value that does not shrink is appended unchanged.
+// a value that does not shrink is appended unchanged. So is one whose compressed form would not decompress to it, so
+// that a fault of the encoder loses no data.
 func (d *Dictionary) Compress(dst, src []byte) []byte {
 	e := encoders.take(d.zstdID())
 	defer encoders.put(e)
 	if err := d.loadInto(e); err != nil {
 		return append(dst, src...)
 	}
-	return e.compress(dst, src)
+	return d.verified(e, e.compress(dst, src), len(dst), src)
+}
+
+// verified returns dst if the bytes from start on decompress to plain. Otherwise it replaces them with plain.
+func (d *Dictionary) verified(e *encoder, dst []byte, start int, plain []byte) []byte {
+	if len(dst)-start == len(plain) {
+		return dst
+	}
+	if trial := e.scratch(len(plain)); d.Decompress(trial, dst[start:]) == nil && bytes.Equal(trial, plain) {
+		return dst
+	}
+	return append(dst[:start], plain...)
 }
 
 // Decompress fills dst with the value that d compressed to src. The length of dst must be that of the value, and the

@@ -221,3 +221,18 @@ func TestSizeIsHeldUntilTheDictionaryIsUnreachable(t *testing.T) {
 	poll.Until(t, func() bool { return heapBytes()-before < size/10 })
 	runtime.KeepAlive(samples)
 }
+
+// Whatever a faulty encoder writes, the value survives.
+func TestBadFrameKeepsThePlainValue(t *testing.T) {
+	var d *Dictionary
+	plain := bytes.Repeat([]byte("a value that compresses well. "), 40)
+	good := d.Compress([]byte("head"), plain)
+	require.Less(t, len(good), len(plain)/4)
+	for at := len("head"); at < len(good); at++ {
+		bad := bytes.Clone(good)
+		bad[at] ^= 0x10
+		kept, decoded := d.verified(new(encoder), bad, len("head"), plain), make([]byte, len(plain))
+		require.NoError(t, d.Decompress(decoded, kept[len("head"):]))
+		require.Equal(t, plain, decoded)
+	}
+}

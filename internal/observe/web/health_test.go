@@ -155,7 +155,7 @@ func TestStatesThatRefuseCommands(t *testing.T) {
 
 	p.do(p.primary, "CONFIG SET min-replicas-to-write 2")
 	p.repair(p.reports(p.primary, health.TooFewReplicas, "NOREPLICAS"), "")
-	p.repair(p.reports(p.replica, health.SettingsDiffer, `min-replicas-to-write is "1"`), "")
+	p.repair(p.reports(p.primary, health.SettingsDiffer, `min-replicas-to-write is "0"`), "")
 	p.recovers()
 
 	p.do(p.primary, "CONFIG SET maxmemory 1000")

@@ -23,8 +23,8 @@ func (c *Cluster) tryAdmin(args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*Patience)
 	defer cancel()
 	command := exec.CommandContext(ctx, c.Server.Path, append([]string{"cluster"}, args...)...)
-	if c.Tenants {
-		command.Env = append(os.Environ(), "REDISCLI_AUTH="+Password)
+	if password := c.DefaultPassword(); password != "" {
+		command.Env = append(os.Environ(), "REDISCLI_AUTH="+password)
 	}
 	command.Stdin = strings.NewReader("yes\n")
 	out, err := command.CombinedOutput()

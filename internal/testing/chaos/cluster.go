@@ -149,6 +149,9 @@ func (c *Cluster) startNode(s *Shard, name string) *Node {
 	case c.Server.Name != ours || len(c.Releases) > 0: // it is not the default of 0.6.0
 		opts.Args = append(opts.Args, "--cluster-durability", "sync")
 	}
+	if password := c.directive("--requirepass"); password != "" { // Args can override it
+		opts.Args = append([]string{"--masterauth", password}, opts.Args...)
+	}
 	if c.Voters != 0 {
 		opts.Args = append(opts.Args, "--cluster-voters", strconv.Itoa(c.Voters))
 	}

@@ -51,13 +51,31 @@ func (n *Node) ProxyAddr() string {
 // errLogin means that a node has refused a valid password.
 var errLogin = errors.New("AUTH was refused")
 
+// DefaultPassword is the password of the default user, or "".
+func (p *Plan) DefaultPassword() string {
+	if p.Tenants {
+		return Password
+	}
+	return p.directive("--requirepass")
+}
+
+// directive returns the last value that Args give to a directive, or "".
+func (p *Plan) directive(name string) string {
+	for i := len(p.Args) - 2; i >= 0; i-- {
+		if strings.EqualFold(p.Args[i], name) {
+			return p.Args[i+1]
+		}
+	}
+	return ""
+}
+
 // dial connects, and logs in if the cluster has passwords.
 func (c *Cluster) dial(addr string, as Tenant, timeout time.Duration) (*testserver.Conn, error) {
 	conn, err := testserver.DialWithin(addr, timeout)
-	if err != nil || !c.Tenants {
+	if err != nil || c.DefaultPassword() == "" {
 		return conn, err
 	}
-	v, err := conn.Do("AUTH", cmp.Or(as.password, Password))
+	v, err := conn.Do("AUTH", cmp.Or(as.password, c.DefaultPassword()))
 	if err == nil && strings.HasPrefix(v.Str, "WRONGPASS") {
 		err = errLogin
 	} else if err == nil && v.IsError() {

@@ -135,6 +135,7 @@ func (effectLog) Expired(c *core.Ctx, k *core.Key) { c.Propagate(k.DB, []byte("D
 func (effectLog) Changed(*core.Ctx, *core.Key) {}
 
 func (effectLog) Flushed(*core.Ctx) {}
+func (effectLog) Swapped(*core.Ctx) {}
 
 func (effectLog) Notify(*core.Ctx, core.NotifyClass, string, int, []byte) {
 }

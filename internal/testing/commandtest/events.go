@@ -113,3 +113,6 @@ func replayEvents(t *testing.T, files []string) {
 		})
 	}
 }
+
+// Swapped implements core.Events.
+func (*EventLog) Swapped(*core.Ctx) {}

@@ -55,6 +55,8 @@ func (g *Generator) skips(family string) bool {
 func (g *Generator) key() string {
 	kind, typed := kindOf(g.family)
 	switch {
+	case g.rng.IntN(40) == 0:
+		return g.pick(optionWords...)
 	case typed && g.rng.IntN(12) > 0:
 	case g.focused && g.rng.IntN(3) > 0:
 		kind = g.focus

@@ -1,6 +1,7 @@
 package difftest
 
 import (
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,7 +37,19 @@ var differences = []difference{
 	{[]string{"redis8", "valkey"}, "hscan", not(plainScanCursor), "the same"},
 	{[]string{"redis8", "valkey"}, "zscan", not(plainScanCursor), "the same"},
 
-	{[]string{"redis"}, "lset", bigIndex, "7.2 takes the low 32 bits of an index"},
+	{anyOracle, "lset", bigIndex, "it takes the low 32 bits of an index, which later servers have corrected"},
+	{anyOracle, "bitfield", anyContains("#92233"), "the offset wraps around, the same"},
+	{anyOracle, "bitfield_ro", anyContains("#92233"), "the same"},
+	{anyOracle, "zinter", hasZeroWeight, "an infinite score times 0 spoils the result, the same"},
+	{anyOracle, "zinterstore", hasZeroWeight, "the same"},
+	{anyOracle, "zcount", lacksScore, "an empty bound counts as 0, the same"},
+	{anyOracle, "zrange", lacksScore, "the same"},
+	{anyOracle, "zrangestore", lacksScore, "the same"},
+	{anyOracle, "zrangebyscore", lacksScore, "the same"},
+	{anyOracle, "zrevrangebyscore", lacksScore, "the same"},
+	{anyOracle, "zremrangebyscore", lacksScore, "the same"},
+	{anyOracle, "xgroup", anyContains("entriesread"), "the lag of a group can be negative, the same"},
+	{anyOracle, "xsetid", anyContains("entriesadded"), "the same"},
 	{[]string{"redis"}, "lrem", anyContains("-9223372036854775808"), "out of range, since 7.2"},
 	{[]string{"redis"}, "lpos", anyContains("-9223372036854775808"), "the same"},
 	{[]string{"redis", "redis8"}, "sort", not(anyContains("alpha")), "7.0 remembers that a number was out of range, 8.0 reads numbers in another way"},
@@ -143,6 +156,23 @@ func bigIndex(args []string) bool {
 	}
 	_, err := strconv.ParseInt(args[2], 10, 32)
 	return err != nil
+}
+
+// hasZeroWeight includes infinite weights, because a score may be 0.
+func hasZeroWeight(args []string) bool {
+	at := slices.IndexFunc(args, func(a string) bool { return strings.EqualFold(a, "weights") })
+	return at >= 0 && slices.ContainsFunc(args[at:], func(a string) bool {
+		weight, err := strconv.ParseFloat(a, 64)
+		return err == nil && (weight == 0 || math.IsInf(weight, 0))
+	})
+}
+
+// lacksScore says that an argument after the key could be a bound without a number.
+func lacksScore(args []string) bool {
+	return slices.ContainsFunc(args[min(2, len(args)):], func(a string) bool {
+		number, _, _ := strings.Cut(strings.TrimPrefix(a, "("), "\x00")
+		return number == ""
+	})
 }
 
 func longerThan(n int) func([]string) bool  { return func(args []string) bool { return len(args) > n } }

@@ -1,6 +1,7 @@
 package difftest
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -9,7 +10,7 @@ import (
 )
 
 // TestPlantedBugIsFoundAndShrunk is the harness against itself: one reply in a thousand is wrong, and what is left of the
-// history that shows it must be the two or three commands that matter.
+// history that shows it must be only the commands that matter.
 func TestPlantedBugIsFoundAndShrunk(t *testing.T) {
 	testrun.Tier2(t)
 	good, bad := newToy(), newToy()
@@ -30,7 +31,13 @@ func TestPlantedBugIsFoundAndShrunk(t *testing.T) {
 		d, err = Run(p, small)
 		require.NoError(t, err)
 		require.NotNil(t, d)
-		require.LessOrEqual(t, len(small.Steps), 3, small.Format())
+		for i := range small.Steps {
+			smaller := small
+			smaller.Steps = slices.Delete(slices.Clone(small.Steps), i, i+1)
+			left, err := Run(p, smaller)
+			require.NoError(t, err)
+			require.Nil(t, left, "step %d is not needed in\n%s", i, small.Format())
+		}
 		require.Equal(t, ":8", d.Ours.String())
 		require.Equal(t, ":7", d.Oracle.String())
 		return

@@ -73,6 +73,9 @@ var (
 	longKey   = strings.Repeat("k", 255)
 	longerKey = strings.Repeat("{t}", 100)
 	plainKeys = []string{"a", "b", "c", "{t}1", "{t}2", "{t}3", "", "d{t}", "\x00\xff\r\n", longKey, longerKey}
+	// optionWords serve as keys, fields and values too, which a parser must not take for options.
+	optionWords = []string{"store", "by", "get", "limit", "alpha", "nx", "xx", "ex", "keepttl", "count", "match", "fields",
+		"streams", "weights", "withscores", "replace", "left", "maxlen"}
 	// Slots 3300 (b), 5061 (bar) and 7365 (c) are below 8192, the others above.
 	bothHalvesKey = []string{"b", "{b}1", "{b}2", "c", "{c}1", "bar", "a", "{t}1", "{t}2", "foo"}
 	sameSlotKey   = []string{"{t}1", "{t}2", "{t}3", "d{t}", "x{t}y{z}", longerKey, "a", "{t}\x00"}
@@ -84,6 +87,9 @@ var lengths = []int{1, 2, 7, 8, 9, 15, 16, 20, 21, 39, 40, 43, 44, 45, 63, 64, 6
 func (g *Generator) value() string {
 	switch g.rng.IntN(10) {
 	case 0, 1, 2:
+		if g.rng.IntN(8) == 0 {
+			return g.pick(optionWords...)
+		}
 		return g.pick("", "x", "hello", "foobar", "mynewtext", "\x00", "\xff\xfe\x00\x01", "a\r\nb", "\x80", "ohmytext")
 	case 3, 4, 5:
 		return g.integer()
