@@ -129,7 +129,7 @@ func TestImportCopiesFunctions(t *testing.T) {
 	require.Contains(t, imports("--no-functions").out, "0 keys imported")
 	require.NotContains(t, results(), "new")
 	require.Contains(t, imports("--replace").out, "Function libraries imported: 1.")
-	require.Equal(t, []string{"new", "new"}, results())
+	require.Equal(t, []string{"new", "new", "new"}, results())
 }
 
 func TestAtomicMigrationIsRetried(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 
 func TestAdviceRestoresAStraySetting(t *testing.T) {
 	p := newPatient(t)
-	p.form(3, 1, patientBus)
+	p.form(3, 1, patientBus+" --maxmemory 1gb")
 	p.do(1, "CONFIG SET maxmemory-policy allkeys-lru")
 	p.pending = []string{"$1 CONFIG SET maxmemory-policy noeviction"}
 	p.cure("settings-differ")

@@ -29,10 +29,14 @@ func ProbeReads(c *client.Conn, owned *slots.Set) (r Reads, err error) {
 		ExpireTime: runs(replies[3]), FieldTTLs: hasFieldTTLs(replies[4])}, nil
 }
 
-// ProbeFieldTTLs is [Reads.FieldTTLs] alone. The server must serve the key.
-func ProbeFieldTTLs(c *client.Conn, key string) (bool, error) {
-	replies, err := try(c, []string{"HPEXPIRETIME", key, "FIELDS", "1", "f"})
-	return err == nil && hasFieldTTLs(replies[0]), err
+// ProbeFieldTTLs is [Reads.FieldTTLs] alone. The server must serve the key, or with asking import its slot.
+func ProbeFieldTTLs(c *client.Conn, key string, asking bool) (bool, error) {
+	var commands [][]string
+	if asking {
+		commands = append(commands, []string{"ASKING"})
+	}
+	replies, err := try(c, append(commands, []string{"HPEXPIRETIME", key, "FIELDS", "1", "f"})...)
+	return err == nil && hasFieldTTLs(replies[len(commands)]), err
 }
 
 // hasFieldTTLs judges the reply to HPEXPIRETIME. A server that denies it must fail later, or the TTLs would be lost.

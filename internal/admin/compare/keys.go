@@ -57,7 +57,7 @@ func summarizeOn(ctx context.Context, c *client.Conn, keys []string, asking bool
 	if len(keys) == 0 {
 		return nil, nil
 	}
-	fieldTTLs, err := allowed.ProbeFieldTTLs(c, keys[0])
+	fieldTTLs, err := allowed.ProbeFieldTTLs(c, keys[0], asking)
 	if err != nil {
 		return nil, err
 	}
