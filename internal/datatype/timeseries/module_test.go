@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -101,7 +102,8 @@ func (p *pair) both(args ...string) bool {
 		p.normalize(args, &want)
 		p.normalize(args, &got)
 	}
-	same := args[0] == "HELLO" || bytes.Equal(testserver.AppendValue(nil, want), testserver.AppendValue(nil, got))
+	same := args[0] == "HELLO" || swapsEnds.MatchString(line) && got.Type == want.Type ||
+		bytes.Equal(testserver.AppendValue(nil, want), testserver.AppendValue(nil, got))
 	if !same {
 		p.t.Errorf("%s\n got %v\nwant %v", line, got, want)
 		if testing.Verbose() {
@@ -110,3 +112,6 @@ func (p *pair) both(args ...string) bool {
 	}
 	return same
 }
+
+// swapsEnds matches the queries for which the module of Redis 8.8 confuses first and last. Redis 8.10 has corrected that.
+var swapsEnds = regexp.MustCompile(`(?i)^TS\.M?REVRANGE .* AGGREGATION \S*(first|last)`)

@@ -5,9 +5,12 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/stretchr/testify/require"
 
 	"clusternode/internal/testing/testrun"
 )
@@ -208,4 +211,22 @@ func TestReadSyntaxAgreesWithModule(t *testing.T) {
 	each("TS.MRANGE - + filter x=1 groupby", "; x; x reduce; x foo sum; x reduce foo; x reduce first; x reduce twa; x reduce sum x; X reduce SUM")
 	each("", `ACL SETUSER u on nopass +@all %R~a %W~b; AUTH u x; TS.MGET FILTER x=1; TS.MGET FILTER y=p;
 		TS.MRANGE - + FILTER x=1; TS.MRANGE - + FILTER y=p; TS.MREVRANGE - + FILTER x=1 GROUPBY none REDUCE sum`)
+}
+
+func TestReverseRangeMirrorsRange(t *testing.T) {
+	t.Parallel()
+	n, random := start(t), rand.New(rand.NewPCG(1, 1))
+	for at := 0; at < 400; at += 1 + random.IntN(2)*random.IntN(12) {
+		n.do("TS.ADD", "a", fmt.Sprint(at), []string{fmt.Sprint(at % 50), "nan"}[random.IntN(4)/3])
+	}
+	for range 200 {
+		from := random.IntN(400)
+		query := fmt.Sprintf("a %d %d %s AGGREGATION %s %d %s", from, from+random.IntN(100),
+			[]string{"", "FILTER_BY_VALUE 10 30"}[random.IntN(2)],
+			[]string{"first", "last", "last,first,count"}[random.IntN(3)], 1+random.IntN(6),
+			[]string{"", "EMPTY"}[random.IntN(2)])
+		reversed := n.do(strings.Fields("TS.REVRANGE " + query)...)
+		slices.Reverse(reversed.Elems)
+		require.Equal(t, n.do(strings.Fields("TS.RANGE "+query)...).String(), reversed.String(), query)
+	}
 }

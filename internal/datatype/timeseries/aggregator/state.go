@@ -66,21 +66,37 @@ func (s *State) AddBatch(timestamps []int64, values []float64) {
 		s.count += uint64(countNaN(values))
 	case CountAll:
 		s.count += uint64(len(values))
-	case First:
-		for i := 0; i < len(values) && !s.filled; i++ {
-			s.keep(values[i])
-		}
-	case Last:
-		for i := len(values) - 1; i >= 0; i-- {
-			if s.keep(values[i]) {
-				break
-			}
-		}
+	case First, Last:
+		s.pick(values, s.kind == Last)
 	case TWA:
 		s.addArea(timestamps, values)
 	}
 	if s.count != before {
 		s.filled = true
+	}
+}
+
+// AddOlder is AddBatch for samples that come in descending order.
+func (s *State) AddOlder(timestamps []int64, values []float64) {
+	if s.kind == First || s.kind == Last {
+		s.pick(values, s.kind == First)
+	} else {
+		s.AddBatch(timestamps, values)
+	}
+}
+
+// pick keeps the value that is added first, or with final the one that is added last.
+func (s *State) pick(values []float64, final bool) {
+	if !final {
+		for i := 0; i < len(values) && !s.filled; i++ {
+			s.keep(values[i])
+		}
+		return
+	}
+	for i := len(values) - 1; i >= 0; i-- {
+		if s.keep(values[i]) {
+			return
+		}
 	}
 }
 

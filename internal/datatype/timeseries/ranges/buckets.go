@@ -60,7 +60,11 @@ func (r *Reader) aggregate(timestamps []int64, values []float64) {
 		n := r.bucket.prefix(timestamps, r.options.Reverse)
 		if n > 0 {
 			for i := range r.states {
-				r.states[i].AddBatch(timestamps[:n], values[:n])
+				if r.options.Reverse {
+					r.states[i].AddOlder(timestamps[:n], values[:n])
+				} else {
+					r.states[i].AddBatch(timestamps[:n], values[:n])
+				}
 			}
 			r.newest = timestamps[n-1]
 		}
@@ -105,18 +109,18 @@ func (r *Reader) advance(next aggregator.Point) {
 
 // closeBucket emits the bucket, and empties the states for another one.
 func (r *Reader) closeBucket(next aggregator.Point, target bucket) {
-	filled, weightedEmpty := false, false
+	filled, needsNeighbors := false, false
 	for i := range r.states {
 		s := &r.states[i]
 		if s.Kind() == aggregator.TWA {
 			s.AddNext(next.Time, next.Value)
-			weightedEmpty = !s.Filled()
 		}
+		needsNeighbors = needsNeighbors || !s.Filled() && r.options.readsNeighbors(s.Kind())
 		filled = filled || s.Filled()
 	}
 	if filled || r.options.empty {
 		var around neighbors
-		if weightedEmpty {
+		if needsNeighbors {
 			around = r.neighborsOf(r.bucket)
 		}
 		r.emit(r.bucket, &around)
@@ -151,14 +155,21 @@ func (r *Reader) finish() {
 	r.flush()
 }
 
-// emit adds a row with the values of the states. An empty twa interpolates between the neighbors.
+// emit adds a row with the values of the states. An empty twa interpolates between the neighbors, and an empty
+// last repeats the older one.
 func (r *Reader) emit(b bucket, around *neighbors) {
 	r.timestamps = append(r.timestamps, addClamped(max(b.start, 0), r.options.shift))
 	for i := range r.states {
 		s := &r.states[i]
 		value := s.Value()
-		if s.Kind() == aggregator.TWA && !s.Filled() {
+		switch {
+		case s.Filled() || !r.options.readsNeighbors(s.Kind()):
+		case s.Kind() == aggregator.TWA:
 			value = around.mean(r.options.edges(b))
+		case around.before.Time >= r.options.From:
+			value = around.before.Value
+		default:
+			value = math.NaN()
 		}
 		r.values = append(r.values, value)
 	}

@@ -2,6 +2,7 @@ package ranges
 
 import (
 	"math"
+	"slices"
 
 	"clusternode/internal/datatype/timeseries/aggregator"
 )
@@ -24,6 +25,11 @@ func (o *Options) distance(a, b bucket) uint64 {
 	return uint64(max(a.start, b.start)-min(a.start, b.start)) / uint64(o.duration)
 }
 
+// readsNeighbors reports whether an aggregator's result for an empty bucket depends on samples that it has not seen.
+func (o *Options) readsNeighbors(k aggregator.Kind) bool {
+	return k == aggregator.TWA || k == aggregator.Last && o.Reverse
+}
+
 // fill emits empty buckets, starting with b. With twa, it does so only between two samples.
 func (r *Reader) fill(b bucket, count uint64) {
 	n := int64(min(count, uint64(r.left)))
@@ -31,10 +37,11 @@ func (r *Reader) fill(b bucket, count uint64) {
 		return
 	}
 	var around neighbors
-	if r.weighted {
-		if around = r.neighborsOf(b); math.IsNaN(around.before.Value) || math.IsNaN(around.after.Value) {
-			return
-		}
+	if slices.ContainsFunc(r.options.Aggregators, r.options.readsNeighbors) {
+		around = r.neighborsOf(b)
+	}
+	if r.weighted && (math.IsNaN(around.before.Value) || math.IsNaN(around.after.Value)) {
+		return
 	}
 	if n > r.emptyLeft {
 		r.err, r.left = errTooManyEmpty, 0
