@@ -82,6 +82,10 @@ func (m *Machine) Hello(payload string) {
 		m.warnOnce("Ignoring a malformed hello message: %v", err)
 		return
 	}
+	m.processHello(h)
+}
+
+func (m *Machine) processHello(h hello) {
 	g := m.byName[h.name]
 	if g == nil || h.id == m.id || !m.usable(h.sender) {
 		return

@@ -298,7 +298,7 @@ func (m *Machine) Received(id ConnID, v resp.Value) {
 		m.close(c.endpoint)
 		c.link.touch()
 	case len(v.Elems) == 3 && v.Elems[0].Str == "message":
-		m.Hello(v.Elems[2].Str)
+		m.helloOnNode(v.Elems[2].Str)
 	}
 }
 

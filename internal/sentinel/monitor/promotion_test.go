@@ -209,6 +209,19 @@ func TestAbortedHandoverAcceptsNoWriteWithoutATransaction(t *testing.T) {
 	require.Equal(t, offset, old.offset)
 }
 
+func TestNodeChannelLeadsToNoUnknownAddress(t *testing.T) {
+	w := deploy(t, 1, threeHosts)
+	sentinel := w.sentinels[0]
+	primaryAfterHello := func() string {
+		sentinel.input(func(m *Machine) { m.helloOnNode("10.0.0.3,26379," + w.sentinels[2].m.id + ",9,g0,10.9.9.9,6379,9") })
+		return sentinel.m.byName["g0"].primary.addr.host
+	}
+	require.NotEqual(t, "10.9.9.9", primaryAfterHello())
+	w.nodes[0].hung = true
+	w.runUntil(2*downAfter, sentinel.m.byName["g0"].primary.sdown)
+	require.Equal(t, "10.9.9.9", primaryAfterHello(), "this sentinel may have missed a new replica")
+}
+
 func TestLeaderGivesUpAfterTilt(t *testing.T) {
 	w := deploy(t, 1, threeHosts)
 	w.nodes[0].hung = true
