@@ -8,12 +8,13 @@ import (
 )
 
 // A Valkey replica sends REPLCONF version, and its primary chooses the RDB version by that. For a
-// replica that does not, Valkey 9 writes version 11 and fails on the first hash field TTL.
+// replica that does not, Valkey 9 writes version 11 and fails on the first hash field TTL. It then only closes the
+// connection. So this server announces the newest format that it can parse, and names a type that it cannot load.
 //
 // This server sends the option too. It adds a capability, so that a primary of its own kind does
 // not mistake it for Valkey, which cannot read the versions of Redis after 7.2.
 const (
-	announcedValkeyVersion = "9.0.0" // the first one that reads RDB version 80
+	announcedValkeyVersion = "9.2.0" // the first one that reads RDB version 81
 	capaRedisRDB           = "redis-rdb"
 )
 

@@ -53,7 +53,7 @@ func logged(lines []Line) string {
 
 const (
 	capaSent = "*5\r\n$8\r\nREPLCONF\r\n$4\r\ncapa\r\n$3\r\neof\r\n$4\r\ncapa\r\n$6\r\npsync2\r\n" +
-		"*5\r\n$8\r\nREPLCONF\r\n$4\r\ncapa\r\n$9\r\nredis-rdb\r\n$7\r\nversion\r\n$5\r\n9.0.0\r\n"
+		"*5\r\n$8\r\nREPLCONF\r\n$4\r\ncapa\r\n$9\r\nredis-rdb\r\n$7\r\nversion\r\n$5\r\n9.2.0\r\n"
 	portSent = "*3\r\n$8\r\nREPLCONF\r\n$14\r\nlistening-port\r\n$4\r\n6379\r\n"
 	pinged   = "Master replied to PING, replication can continue...\n"
 	noCache  = "Partial resynchronization not possible (no cached master)\n"
@@ -103,6 +103,7 @@ func TestHandshake(t *testing.T) {
 		{"long line", HandshakeOptions{}, strings.Repeat("x", 5000), Answer{}, "no response in the handshake: line is longer than 1024 bytes", "", ""},
 		{"loading", HandshakeOptions{Ask: AskAll}, introed + "-LOADING wait\r\n", Answer{Kind: AnswerLater, Text: "-LOADING wait"}, "",
 			pinged + noCache + "Master is currently unable to PSYNC but should be in the future: -LOADING wait\n", ""},
+		{"busy", HandshakeOptions{Ask: AskAll}, introed + "-BUSY x\r\n", Answer{Kind: AnswerLater, Text: "-BUSY x"}, "", "", ""},
 		{"no link", HandshakeOptions{Ask: AskAll}, introed + "-NOMASTERLINK x\r\n", Answer{Kind: AnswerLater, Text: "-NOMASTERLINK x"}, "", "", ""},
 		{"not confirmed yet", HandshakeOptions{Ask: ask}, introed + strings.Repeat(unconfirmed, 2) + "+CONTINUE\r\n",
 			Answer{Kind: AnswerContinue, Offset: 10}, "", "", "11\r\n*3\r\n$5\r\nPSYNC"},
