@@ -321,30 +321,3 @@ func TestResynchronizationDoesNotWaitForABackup(t *testing.T) {
 	o.reconnect(t)
 	o.awaitNewData(t)
 }
-
-// An estimate above the real size would refuse a snapshot that fits.
-func TestCheckEstimatesLessThanTheDataTakes(t *testing.T) {
-	testrun.Tier2(t)
-	t.Parallel()
-	for _, command := range []string{
-		"SET %[1]d %[1]d", "SET %[1]d " + strings.Repeat("v", 200), "HSET %[1]d f v", "HSET h %[1]d v", "SADD s m%[1]d",
-		"ZADD z %[1]d m%[1]d", "RPUSH l element%[1]d", "XADD x * f %[1]d", `JSON.SET %[1]d $ {"a":[%[1]d,"b"]}`,
-	} {
-		n := startNode(t, false, "--dir", t.TempDir(), "--enable-debug-command", "yes")
-		<-n.s.Loaded()
-		c := n.dial()
-		for i := range 1000 {
-			require.NotRegexp(t, "^-", c.do(strings.Fields(fmt.Sprintf(command, i))...))
-		}
-		require.Equal(t, "+OK", c.do("DEBUG", "RELOAD"))
-		file, err := os.ReadFile(n.s.cfg.Path("dbfilename"))
-		require.NoError(t, err)
-		m := n.s.ks.Memory()
-		checked, err := n.s.snaps.Check(bytes.NewReader(file), true)
-		require.NoError(t, err)
-		stored := m.EntryBytes + m.TableBytes
-		require.LessOrEqual(t, checked.PlainBytes, stored, command)
-		require.Greater(t, checked.PlainBytes, stored/20, command)
-		n.s.Close()
-	}
-}

@@ -14,27 +14,37 @@ type Checked struct {
 	Keys     int
 	StreamDB int    // as in LoadResult
 	Rest     []byte // was read after the end
-	// PlainBytes is a low estimate of the memory that the keys take without value-compression and search indexes.
+	// PlainBytes is the memory that the keys took in a trial, without value-compression and search indexes.
 	PlainBytes int64
 	// IndexBytes is the memory that their search indexes took on the node that wrote the RDB, or 0 if it does not say.
 	IndexBytes int64
 }
 
-// keyOverhead is the least that the header of an entry and its place in a table take.
-const keyOverhead = 13
-
 // maxIndexBytes keeps sums with Checked.IndexBytes from overflowing.
 const maxIndexBytes = 1 << 60
 
-// Check reads an RDB up to its checksum, and stores nothing. With decode it also builds and frees each value other
-// than a string, so it finds every error that Load would, except for a duplicate key. That needs the memory of the
-// largest such value.
-func (s *Service) Check(r io.Reader, decode bool) (Checked, error) {
+// Depth says how much Check does.
+type Depth int
+
+const (
+	// CheckFormat verifies the structure and the checksum.
+	CheckFormat Depth = iota
+	// CheckSize also finds PlainBytes, in which a value counts with its size in the file.
+	CheckSize
+	// CheckValues also builds and frees each value other than a string, so it finds every error that Load would, except
+	// for a duplicate key. That needs the memory of the largest such value.
+	CheckValues
+)
+
+// Check reads an RDB up to its checksum, and keeps nothing.
+func (s *Service) Check(r io.Reader, depth Depth) (Checked, error) {
 	file, limits := rdb.NewFileReader(r), s.Limits()
 	file.SetChecksum(s.VerifiesChecksum())
 	scratch := s.ks.Stage()
 	defer scratch.Discard()
 	space := func() *object.Space { return scratch.Part(0, 0).Space() }
+	measured := trial{ks: s.ks, staged: scratch}
+	var name []byte
 	c := Checked{StreamDB: -1}
 	for n := 0; ; n++ {
 		if n&255 == 0 {
@@ -43,7 +53,7 @@ func (s *Service) Check(r io.Reader, decode bool) (Checked, error) {
 		it, err := file.Next()
 		switch {
 		case err == io.EOF:
-			c.Rest = file.Buffered()
+			c.Rest, c.PlainBytes = file.Buffered(), measured.clear()
 			return c, nil
 		case err != nil:
 		case it.Kind == rdb.ItemDB:
@@ -54,18 +64,22 @@ func (s *Service) Check(r io.Reader, decode bool) (Checked, error) {
 			c.IndexBytes = min(max(wholeNumber(string(it.Text)), 0), maxIndexBytes)
 		case it.Kind == rdb.ItemKey:
 			c.Keys++
+			name = append(name[:0], it.Name...) // reading the value overwrites it
+			it.Name = name
 			var size int64
 			switch {
 			case it.Type == object.TypeString:
 				size, err = checkString(file)
-			case decode:
+			case depth == CheckValues:
 				size, err = checkValue(file, space, limits)
 			case it.Type == object.TypeList && limits.ListDepth > 0: // it may take far less memory than in the file
 				err = file.Pass()
 			default:
 				size, err = passValue(file)
 			}
-			c.PlainBytes += keyOverhead + int64(len(it.Name)) + size
+			if err == nil && depth >= CheckSize {
+				err = measured.add(&it, size)
+			}
 		}
 		if err != nil {
 			return c, err

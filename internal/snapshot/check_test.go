@@ -9,6 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/snapshot"
 	"clusternode/internal/testing/snapshottest"
 )
 
@@ -24,11 +25,11 @@ func TestCheckDoesNotBuildStrings(t *testing.T) {
 
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		checked, err := n.Snapshots.Check(bytes.NewReader(file), true)
+		checked, err := n.Snapshots.Check(bytes.NewReader(file), snapshot.CheckValues)
 		runtime.ReadMemStats(&after)
 		require.NoError(t, err)
 		require.Equal(t, 1, checked.Keys)
-		require.InDelta(t, size, checked.PlainBytes, 100)
+		require.InDelta(t, size, checked.PlainBytes, size/1000)
 		require.Less(t, after.TotalAlloc-before.TotalAlloc, uint64(size))
 	}
 }

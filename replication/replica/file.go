@@ -112,7 +112,8 @@ func (f *follower) syncAndKeep(wire *replication.Wire, in *payloadReader, a repl
 	}
 	defer f.keepAwake(wire)()
 	f.link.log.Notice("MASTER <-> REPLICA sync: Loading DB in memory")
-	err = f.load(io.TeeReader(in, file), f.link.snaps.QuietLoading(in.p.Size), a, "socket", true, func() error {
+	guard := f.link.newLastGuard(in)
+	err = f.load(io.TeeReader(guard, file), f.link.snaps.QuietLoading(in.p.Size), a, "socket", true, func() error {
 		err := in.ended()
 		if err == nil {
 			err = file.Sync()
@@ -124,7 +125,7 @@ func (f *follower) syncAndKeep(wire *replication.Wire, in *payloadReader, a repl
 	})
 	if err != nil {
 		file.End()
-		return err
+		return guard.explain(err)
 	}
 	osproc.DropCache(file.f)
 	_ = file.f.Close() // it is on the disk
@@ -142,7 +143,7 @@ func (f *follower) syncOverFile(wire *replication.Wire, in *payloadReader, a rep
 	var checked snapshot.Checked
 	osproc.Aside(func() {
 		activity.File(func() {
-			if checked, err = l.check(in, io.TeeReader(in, file), false); err == nil {
+			if checked, err = l.check(in, io.TeeReader(in, file), snapshot.CheckFormat); err == nil {
 				err = file.Sync()
 			}
 		})
@@ -165,9 +166,9 @@ func (f *follower) syncOverFile(wire *replication.Wire, in *payloadReader, a rep
 	return f.load(written, l.snaps.StartLoading(false, in.p.Offset()), a, "disk", true, nil)
 }
 
-// check reads the payload in to its end, through r. decode is as for snapshot.Service.Check.
-func (l *Link) check(in *payloadReader, r io.Reader, decode bool) (snapshot.Checked, error) {
-	checked, err := l.snaps.Check(r, decode)
+// check reads the payload in to its end, through r.
+func (l *Link) check(in *payloadReader, r io.Reader, depth snapshot.Depth) (snapshot.Checked, error) {
+	checked, err := l.snaps.Check(r, depth)
 	if err == nil {
 		err = in.ended()
 	}

@@ -139,9 +139,13 @@ func (f *follower) receiveChecked(in *payloadReader, file startFile) (checked sn
 	if decode || f.link.storesInMemory() {
 		source = guard
 	}
+	depth := snapshot.CheckSize
+	if decode {
+		depth = snapshot.CheckValues
+	}
 	osproc.Aside(func() {
 		activity.File(func() {
-			if checked, err = f.link.check(in, io.TeeReader(source, out), decode); err == nil {
+			if checked, err = f.link.check(in, io.TeeReader(source, out), depth); err == nil {
 				out.err = file.Sync()
 			}
 		})

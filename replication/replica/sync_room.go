@@ -77,13 +77,14 @@ func waitForRoom(diskFailure error, needed int64) error {
 }
 
 // requireMemory refuses a snapshot that cannot be loaded even without the old data, because no restart could load it
-// either. primaryUses is the primary's used_memory or 0. It keeps no reserve, because a false refusal leaves the shard
-// without its replica.
+// either. primaryUses is the primary's used_memory or 0. It keeps only what the load itself needs in reserve, because a
+// false refusal leaves the shard without its replica.
 func (l *Link) requireMemory(checked snapshot.Checked, primaryUses int64) error {
 	needed := checked.PlainBytes + checked.IndexBytes
 	if l.ks.Compression().Active() { // how well the old data compresses says nothing about the new
 		needed = min(needed, primaryUses)
 	}
+	needed += loadReserve(needed)
 	if needed <= l.memoryForData() {
 		return nil
 	}
@@ -99,6 +100,9 @@ func (l *Link) requireMemory(checked snapshot.Checked, primaryUses int64) error 
 	return noRoom{memory: true, error: fmt.Errorf("the data of its primary needs at least %s, and only %d MiB would "+
 		"be available without the old data", amount, available>>20)}
 }
+
+// loadReserve is the memory that loading data of this size takes besides the data: partly filled pages, and buffers.
+func loadReserve(data int64) int64 { return min(data/4, 16<<20+data/32) }
 
 // memoryForData is the memory that would be available without the node's data.
 func (l *Link) memoryForData() int64 {
@@ -139,6 +143,23 @@ type memoryGuard struct {
 
 func (l *Link) newMemoryGuard(r io.Reader) *memoryGuard {
 	return &memoryGuard{r: r, spare: l.spareMemory}
+}
+
+// newLastGuard is for the load of a synchronous replica without data. It trips only when a kill is near.
+func (l *Link) newLastGuard(r io.Reader) *memoryGuard {
+	if !l.node.Synchronous() {
+		return &memoryGuard{r: r, spare: func() int64 { return 0 }}
+	}
+	reserve := min(osproc.SystemMemory()/reserveDivisor, 64<<20)
+	return &memoryGuard{r: r, spare: func() int64 { return l.availableMemory() - reserve }}
+}
+
+// explain replaces the error of a load that the guard has stopped.
+func (g *memoryGuard) explain(err error) error {
+	if g.tripped {
+		return noRoom{memory: true, error: errors.New("the data of its primary has used up its memory during the load")}
+	}
+	return err
 }
 
 func (g *memoryGuard) Read(b []byte) (int, error) {
