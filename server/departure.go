@@ -2,7 +2,9 @@ package server
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +14,7 @@ import (
 	"clusternode/cluster"
 	"clusternode/config"
 	"clusternode/internal/command/core"
+	"clusternode/internal/netx"
 	"clusternode/resp"
 	"clusternode/slots"
 )
@@ -45,8 +48,9 @@ func isOutside(v *cluster.View) bool {
 }
 
 // clusterNeedsNode reports whether writes would fail while a node without slots is away, so that it should restart as
-// soon as it can. It assumes that the node's primary has the same settings.
-func clusterNeedsNode(v *cluster.View, cfg *config.Config) bool {
+// soon as it can. It assumes that the node's primary has the same settings. stillUp is asked about the nodes that
+// matter and were connected in v.
+func clusterNeedsNode(v *cluster.View, cfg *config.Config, stillUp func(id string) bool) bool {
 	var others []string // that are connected
 	for _, c := range v.Contacts() {
 		if c.ID != v.MyID() && !v.Failed(c.ID) && v.Connected(c.IP, cmp.Or(c.Port, c.TLSPort)) {
@@ -55,7 +59,7 @@ func clusterNeedsNode(v *cluster.View, cfg *config.Config) bool {
 	}
 	present := func(ids, except []string) (count int) {
 		for _, id := range ids {
-			if slices.Contains(others, id) && !slices.Contains(except, id) {
+			if slices.Contains(others, id) && !slices.Contains(except, id) && stillUp(id) {
 				count++
 			}
 		}
@@ -72,6 +76,25 @@ func clusterNeedsNode(v *cluster.View, cfg *config.Config) bool {
 	return present(primary, nil) == 0 ||
 		present(replicas, primary) < int(cfg.Int("min-replicas-to-write")) ||
 		!sync.Async() && present(sync.Replicas, nil) < int(cfg.Int("cluster-min-in-sync-replicas"))
+}
+
+// watchEvery is how often a node that only redirects looks for the others, and how long it waits for each.
+const watchEvery = 500 * time.Millisecond
+
+// awaitNeed returns when the cluster needs this node back, or ctx ends. The cluster bus is closed, so it watches the
+// client ports of the nodes in its last view.
+func (s *Server) awaitNeed(ctx context.Context, v *cluster.View) {
+	tlsSwitch := netx.TLSSwitch(s.cfg)
+	accepts := func(id string) bool {
+		host, port := v.ClientAddress(id, s.cfg.Bool(tlsSwitch))
+		nc, err := s.dialer(watchEvery, tlsSwitch).Dial(ctx, net.JoinHostPort(host, strconv.Itoa(port)))
+		if err == nil {
+			nc.Close()
+		}
+		return err == nil
+	}
+	for !clusterNeedsNode(v, s.cfg, accepts) && netx.Sleep(ctx.Done(), watchEvery) {
+	}
 }
 
 // observe takes each new view, and reports whether the node has been removed and still knows its former cluster.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
@@ -107,6 +108,26 @@ func TestRedirectingNodeExits(t *testing.T) {
 			require.Equal(t, c.redirects, replica.onlyRedirects())
 		})
 	}
+}
+
+func TestRedirectingNodeNoticesThatItIsNeeded(t *testing.T) {
+	testrun.Tier2(t)
+	t.Parallel()
+	primary, replica := startShardPair(t)
+	poll.Until(t, func() bool { return replica.s.life.leaving.drain.departure.former.Load() != nil })
+	view := replica.s.bus.node.View()
+	replica.s.bus.Close()
+	needed := make(chan struct{})
+	go func() {
+		replica.s.awaitNeed(t.Context(), view)
+		close(needed)
+	}()
+	accepted := func() string { return primary.do("INFO", "stats") }
+	before := client.InfoNumber(accepted(), "total_connections_received")
+	poll.Until(t, func() bool { return client.InfoNumber(accepted(), "total_connections_received") >= before+2 })
+	require.False(t, ended(needed))
+	primary.s.Close()
+	poll.Until(t, func() bool { return ended(needed) })
 }
 
 // Lettuce repeats a command after the end of a connection, but not after a reset.
@@ -291,7 +312,7 @@ func TestClusterNeedsAStoppingNode(t *testing.T) {
 				require.NoError(t, testserver.Replicate(replica, nodes[0]))
 			}
 			s := nodes[1].s
-			needed := func() bool { return clusterNeedsNode(s.bus.node.View(), s.cfg) }
+			needed := func() bool { return clusterNeedsNode(s.bus.node.View(), s.cfg, func(string) bool { return true }) }
 			if name == "a majority" {
 				poll.Equal(t, "on", func() string { return s.bus.node.View().Voters().State })
 			}

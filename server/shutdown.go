@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"sync"
@@ -275,7 +276,7 @@ func (run *shutdownRun) redirectClients(limit time.Duration, end time.Time) {
 	s, drain := run.s, &run.s.life.leaving.drain
 	former := drain.departure.former.Load()
 	goesOn := func() bool { return !run.hurry.Load() && time.Now().Before(end) && !s.ending() }
-	if former == nil || !goesOn() || clusterNeedsNode(former, s.cfg) {
+	if former == nil || !goesOn() || clusterNeedsNode(former, s.cfg, func(string) bool { return true }) {
 		return
 	}
 	s.life.leaving.waitsFor(limit)
@@ -291,7 +292,15 @@ func (run *shutdownRun) redirectClients(limit time.Duration, end time.Time) {
 	}
 	s.log.Notice("Redirecting clients for up to %.0f seconds before exiting.", time.Until(end).Seconds())
 	s.life.leaving.waitsFor(time.Until(end))
-	for goesOn() && drain.departure.former.Load() != nil && drain.departure.inUse(s.sinceStart()) {
+	ctx, stop := context.WithCancel(context.Background())
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer stop()
+	watcher.Go(func() {
+		s.awaitNeed(ctx, former)
+		stop()
+	})
+	for ctx.Err() == nil && goesOn() && drain.departure.former.Load() != nil && drain.departure.inUse(s.sinceStart()) {
 		time.Sleep(replicaPoll)
 	}
 }
