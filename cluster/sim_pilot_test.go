@@ -183,14 +183,6 @@ func (s *sim) stopRetired(from int) {
 		require.False(s.t, n.m.self.owner() || !n.m.self.primary() || n.m.doc.group().has(n.id()), "node %d still has a role", n.i)
 	}
 	for _, n := range s.nodes[from:] {
-		// The goal drops the name of a node that was forgotten while too few others worked, so it has joined as a
-		// spare.
-		if remove := (autopilot.Request{Remove: []string{n.id()}}); !n.m.doc.retires(n.m.self) {
-			s.until(20*time.Second, "the retirement", func() (done bool) {
-				s.call(s.nodes[0], func(m *Machine) { done = m.Scale(s.now, remove) == nil })
-				return done
-			})
-		}
 		s.crash(n.i)
 		s.pilots.retired[n] = true
 	}

@@ -131,7 +131,11 @@ func TestRetiredNameServesAgainWhenNodesAreMissing(t *testing.T) {
 	s.Nodes = s.Nodes[:4]
 	require.Contains(t, s.StillRetiring(), "pod-4", "it may only be restarting")
 
-	s.fail(newLayout(s).shards[0].replicas[0].ID, 10*time.Minute)
+	failed := newLayout(s).shards[0].replicas[0].ID
+	s.fail(failed, time.Second)
+	require.Contains(t, s.StillRetiring(), "pod-4", "the failed node may only be restarting")
+
+	s.fail(failed, 10*time.Minute)
 	require.Contains(t, Next(s).WaitsFor, "has retired. To use it again")
 	s.Goal.Retiring = s.StillRetiring()
 	require.Equal(t, []string{"pod-2", "pod-3"}, s.Goal.Retiring)

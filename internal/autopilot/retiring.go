@@ -36,11 +36,12 @@ func ambiguous(namesakes []*Node) bool {
 	return inSeveralRegions || len(filter(namesakes, func(n *Node) bool { return n.Reachable })) > 1
 }
 
-// StillRetiring returns Goal.Retiring without the names that no node has, if the goal needs more nodes.
+// StillRetiring returns Goal.Retiring without the names that no node has, if the goal needs more nodes. A brief
+// failure is no such need: a forgotten node that returns meanwhile would get a role, and then be stopped.
 func (s *State) StillRetiring() []string {
 	working := func(region string) int {
 		staying, _ := s.stayingNodes(region)
-		return len(filter(staying, func(n *Node) bool { return n.FailedFor == 0 }))
+		return len(filter(staying, func(n *Node) bool { return n.FailedFor < replaceAfter }))
 	}
 	lacksStandbys := func(region string) bool {
 		return region != "" && working(region) > 0 && working(region) < s.Goal.Shards
