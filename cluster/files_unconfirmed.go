@@ -18,6 +18,8 @@ type unconfirmedLoss struct {
 	slots slots.Set
 	open  bool          // slots may have members
 	since time.Duration // when the records of all primaries were known; 0: they are not
+	// accepted says that an operator has chosen to continue with this node's old data.
+	accepted bool
 }
 
 // loseKeysIfClaimed is loseKeys for slots of which only the saved table says that other nodes own them.
@@ -55,10 +57,25 @@ func (m *Machine) confirmLosses() {
 		u.since = 0
 	case u.since == 0:
 		u.since = m.now
-	case m.now-u.since >= unclaimedPatience:
+	case m.now-u.since < unclaimedPatience:
+	case u.accepted && m.self.primary() && m.canBump() == nil:
+		m.claimUnclaimed(&u.slots)
+		*u = unconfirmedLoss{}
+	default:
 		m.keepUnclaimed(&u.slots)
 		*u = unconfirmedLoss{}
 	}
+}
+
+// claimUnclaimed serves the keys of slots that have migrated to a node whose directory is older than the migration.
+func (m *Machine) claimUnclaimed(set *slots.Set) {
+	for s := range set.All() {
+		m.bind(s, m.self)
+	}
+	m.bumpEpoch()
+	m.slotsChanged(true)
+	m.logf(LogWarning, "No node claims the slots %.200s. After CLUSTER ACCEPTROLLBACK, this node serves its old "+
+		"keys of them.", set.String())
 }
 
 // keepUnclaimed leaves keys to the operator. The node does not claim their slots, because the keys may be outdated.

@@ -232,6 +232,7 @@ func (m *Machine) endRollback(next rollbackState) {
 	if m.self.primary() && !moved.Empty() {
 		m.files.directory.oldKeys = true
 		m.loseKeysIfClaimed(&moved)
+		m.loss.unconfirmed.accepted = next == rollbackAccepted
 	}
 }
 
