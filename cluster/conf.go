@@ -479,6 +479,7 @@ func (m *Machine) restoreMigrations(s *Saved) {
 	case s.Incoming.Empty():
 	case s.Trial != "": // the source has the keys, and takes the slots back
 		m.dropImported(&s.Incoming)
+		m.migration.beginReturn(m.nodes[s.Trial], &s.Incoming)
 	default:
 		m.loseKeysIfClaimed(&s.Incoming)
 	}

@@ -55,10 +55,12 @@ type migrator struct {
 	incoming incomingMigration
 	outgoing outgoingMigration
 	unsaved  unsavedClaim
+	returned returnedSlots
 
 	host interface {
 		bind(s slots.Slot, n *node)
 		dropImported(set *slots.Set)
+		takeReturned(target *node, set *slots.Set)
 		ping(n *node)
 		awaitsOpening(set *slots.Set) bool
 		leased() bool
@@ -79,11 +81,12 @@ type migrator struct {
 type moveStep byte
 
 const (
-	moveWant  moveStep = iota + 1 // target: I have everything
-	moveGiven                     // source: the slots are yours
-	moveNo                        // source: they are not
-	moveWhose                     // source to a voter: are they still mine?
-	moveYours                     // voter: yes
+	moveWant     moveStep = iota + 1 // target: I have everything
+	moveGiven                        // source: the slots are yours
+	moveNo                           // source: they are not
+	moveWhose                        // source to a voter: are they still mine?
+	moveYours                        // voter: yes
+	moveReturned                     // target to the source's shard: I have given them up; 0.6.0 ignores it
 )
 
 type moveMessage struct {
@@ -139,6 +142,8 @@ func (mg *migrator) step(from *node, o moveMessage) {
 		mg.tellMove(from.id, o)
 	case moveYours:
 		mg.stepYours(from, &o)
+	case moveReturned:
+		mg.host.takeReturned(from, &o.slots)
 	}
 }
 
@@ -183,6 +188,7 @@ func (c *Config) movePatience() time.Duration { return c.NodeTimeout / 2 }
 func (mg *migrator) tick() {
 	mg.tickIncoming()
 	mg.tickOutgoing()
+	mg.tickReturned()
 }
 
 // heldSlots are the slots bound to this node that it must not serve now; nil: none.

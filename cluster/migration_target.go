@@ -77,6 +77,7 @@ func (mg *migrator) beginImport(from string, set *slots.Set) error {
 			return slotError(int(s), "is being imported already")
 		}
 	}
+	mg.returned.slots.Subtract(set)
 	mg.self.rec.Incoming.Union(set)
 	mg.doomed.Subtract(set)
 	mg.dirty.record, mg.dirty.view = true, true
@@ -289,6 +290,9 @@ func (mg *migrator) abortIncoming(why string) {
 			mg.host.bind(s, giver)
 		}
 	}
+	if t.claimsNewSlots() {
+		mg.beginReturn(giver, &t.slots)
+	}
 	mg.endProvisionalClaim()
 	mg.dropIncoming(&t.slots)
 }
@@ -311,6 +315,7 @@ func overlap(a, b *slots.Set) bool {
 
 func (mg *migrator) reset() {
 	mg.incoming, mg.outgoing, mg.unsaved = incomingMigration{}, outgoingMigration{}, unsavedClaim{}
+	mg.returned = returnedSlots{}
 	r := &mg.self.rec
 	r.Incoming, r.TrialOf, r.TrialOver = slots.Set{}, "", 0
 }

@@ -206,6 +206,32 @@ func TestSimulationEarlyFailover(t *testing.T) {
 	})
 }
 
+// The replica of the source is elected while the target's claim is provisional, and crashes before that claim ends.
+func TestSimulationSuccessorCrashesInMigration(t *testing.T) {
+	testrun.Tier2(t)
+	eachSeed(t, func(t *testing.T, seed uint64) {
+		s := newSyncSim(t, seed, 0, threeShards(1+int(seed%2))...)
+		s.loadSlowly(simLoad)
+		from, to, third := s.nodes[0], s.nodes[1], s.nodes[2]
+		s.moveOneKey(from, to)
+		s.runUntil(time.Second, "the provisional claim", func() bool { return to.m.migration.incoming.seq != 0 })
+		s.mute[[2]int{from.i, to.i}], s.mute[[2]int{third.i, to.i}] = true, true // no confirmation arrives
+		s.run(30 * time.Millisecond)
+		s.killAndRestart(from, 1)
+		elected := func(n *simNode) bool { return n.m.self.primary() }
+		s.runUntil(from.cfg.NodeTimeout, "the election", func() bool { return slices.ContainsFunc(s.nodes[3:], elected) })
+		successor := s.nodes[3+slices.IndexFunc(s.nodes[3:], elected)]
+		s.runUpTo(30 * time.Millisecond)
+		require.False(t, successor.m.self.slots.Has(slotOfKey(0)), "the migrating slot is not decided yet")
+		s.killAndRestart(successor, 1)
+		if seed/2%2 == 0 {
+			s.killAndRestart(to, 1)
+		}
+		s.runUpTo(2 * from.cfg.NodeTimeout)
+		s.repair()
+	})
+}
+
 // A member of the in-sync set takes over whatever the files have, but not at the request of a copy. Then all faults
 // of TestSimulationSyncChaos meet primaries that are loading.
 func TestSimulationEarlyFailoverInSync(t *testing.T) {

@@ -1,0 +1,82 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+
+	"clusternode/slots"
+)
+
+// A replica that replaces the source during the target's provisional claim does not claim those slots. It takes them
+// back when it sees the target give up (provisionalClaimEnded), but not if it has restarted or been replaced by then.
+// Only the target knows for certain that it has never served them. So it tells the source's shard, until they have an
+// owner again.
+
+// returnedSlots are those of a provisional claim that this node has given up.
+type returnedSlots struct {
+	slots slots.Set
+	shard string        // of the source; "": there are none
+	seq   uint64        // of the first record without the claim
+	again time.Duration // when the shard is told next
+}
+
+func (mg *migrator) beginReturn(source *node, set *slots.Set) {
+	if source != nil {
+		mg.returned = returnedSlots{*set, source.rec.Shard, mg.own.seq + 1, mg.now + mg.cfg.movePatience()}
+	}
+}
+
+// tickReturned tells the source's shard once a majority knows that the claim has ended. Before that, a replica of this
+// node could be elected for the slots.
+func (mg *migrator) tickReturned() {
+	r := &mg.returned
+	if r.shard == "" || mg.now < r.again {
+		return
+	}
+	r.again = mg.now + mg.cfg.movePatience()
+	for s := range r.slots.All() {
+		if mg.bound[s] == mg.self || mg.self.rec.Incoming.Has(s) || mg.claimedByOther(s) {
+			r.slots.Remove(s)
+		}
+	}
+	if r.slots.Empty() || !mg.self.primary() {
+		*r = returnedSlots{}
+		return
+	}
+	if !mg.host.leased() || !mg.quorate(func(n *node) bool { return n == mg.self || n.knows >= r.seq }, nil) {
+		return
+	}
+	for _, n := range mg.order {
+		if n.primary() && n.rec.Shard == r.shard {
+			mg.tellMove(n.id, moveMessage{step: moveReturned, slots: r.slots})
+		}
+	}
+}
+
+func (mg *migrator) claimedByOther(s slots.Slot) bool {
+	return slices.ContainsFunc(mg.order, func(n *node) bool { return n != mg.self && n.primary() && n.claims(s) })
+}
+
+// takeReturned claims the slots that a target has given up, if no node does and this one still has their keys.
+func (m *Machine) takeReturned(target *node, set *slots.Set) {
+	serves := m.self.owner() && m.leased() && !m.recovery.on && !m.migration.moving()
+	if !serves || target.rec.region.Claims != m.self.rec.region.Claims {
+		return
+	}
+	var back slots.Set
+	for s := range set.All() {
+		owner := m.bound[s]
+		orphaned := owner == nil || owner == target || owner != m.self && owner.rec.Shard == m.self.rec.Shard
+		deleting := m.doomed.Has(s) && !m.loss.unconfirmed.slots.Has(s)
+		if orphaned && !deleting && !m.migration.claimedByOther(s) {
+			back.Add(s)
+			m.bind(s, m.self)
+		}
+	}
+	if !back.Empty() {
+		m.logf(LogWarning, "Node %s did not take ownership of %d migrated slots: this node keeps them",
+			target.label(), back.Len())
+		m.bumpEpoch()
+		m.slotsChanged(true)
+	}
+}
