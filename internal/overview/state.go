@@ -21,6 +21,7 @@ type State struct {
 	History    []Sample    `json:"history"`  // the oldest first
 
 	Indexes       int64 `json:"indexes"`        // the number of search indexes
+	SlowLogCut    bool  `json:"slow_log_cut"`   // the nodes may have older entries than SlowLog
 	Admin         bool  `json:"admin"`          // the user has @admin on the node that serves the page
 	ChangesHidden bool  `json:"changes_hidden"` // Events lacks changes, because the user lacks @admin on some nodes
 }
@@ -49,6 +50,14 @@ type Problem struct {
 	Warning  bool     `json:"warning"` // it does not affect the exit status of check
 	Text     string   `json:"text"`
 	Commands []string `json:"commands"` // shell commands that repair it
+	// Steps has the same text and commands in their order. It is omitted if all commands follow the text.
+	Steps []Step `json:"steps,omitempty"`
+}
+
+// Step is a part of a problem's text, with the commands that follow it.
+type Step struct {
+	Text     string   `json:"text"`
+	Commands []string `json:"commands"`
 }
 
 // Voters are the nodes whose majority grants leases and elects replicas.

@@ -60,6 +60,7 @@ func (m *dashboard) view(now time.Time) *polledView {
 			}
 		case refusesUser(p.err) && m.entry.last != nil && p.listed.Linked && !p.listed.Has("fail"):
 			n.Err, n.Conn, n.Info, n.Fingerprint = nil, &client.Conn{}, new(""), m.entry.last.fingerprint // that is no fault of the cluster
+			n.RefusesUser = !strings.HasPrefix(client.ErrorReply(p.err), "NOPERM")
 		case p.err == nil && (p.last != nil || now.Sub(p.since) >= monitorEvery):
 			n.Err = client.Unreachable(n.Addr, context.DeadlineExceeded)
 		}
@@ -94,7 +95,8 @@ func (m *dashboard) problems(v *polledView, now time.Time) []overview.Problem {
 	found, weak := v.Diagnose(now.Sub(m.movedAt) < 2*m.interval(), &m.doubts)
 	votersLost, votersWeak := v.VoterProblems()
 	found, weak = append(found, votersLost...), append(votersWeak, weak...)
-	for _, p := range slices.Concat(m.settled(v, found, now), m.settings.last.problems) {
+	found, weak = m.settled(v, found, weak, now)
+	for _, p := range slices.Concat(found, m.settings.last.problems) {
 		out = append(out, overviewOf(p, false))
 	}
 	_, archiveWarnings := v.Archive()
@@ -109,8 +111,10 @@ func (m *dashboard) problems(v *polledView, now time.Time) []overview.Problem {
 }
 
 // settled leaves out what nodes disagree on until all have been asked again. They are not asked at the same instant,
-// so every slot migration would otherwise show as a problem.
-func (m *dashboard) settled(v *polledView, found []topology.Problem, now time.Time) []topology.Problem {
+// so every slot migration would otherwise show as a problem. The same goes for the warnings that follow a change.
+func (m *dashboard) settled(
+	v *polledView, problems, warnings []topology.Problem, now time.Time,
+) (lastingProblems, lastingWarnings []topology.Problem) {
 	oldest, failures := now, false
 	for n, p := range v.polled {
 		if failures = failures || n.Err != nil; m.current(p, now) && p.last.at.Before(oldest) {
@@ -119,31 +123,60 @@ func (m *dashboard) settled(v *polledView, found []topology.Problem, now time.Ti
 	}
 	before := m.firstSeen
 	m.firstSeen = map[health.Kind]time.Time{}
-	return slices.DeleteFunc(found, func(p topology.Problem) bool {
+	isNew := func(p topology.Problem) bool {
 		m.firstSeen[p.Kind] = cmp.Or(before[p.Kind], now)
-		fleeting := topology.Momentary(p.Kind) && (p.Kind != topology.KindUncovered || !failures)
-		return fleeting && !oldest.After(m.firstSeen[p.Kind])
+		return !oldest.After(m.firstSeen[p.Kind])
+	}
+	problems = slices.DeleteFunc(problems, func(p topology.Problem) bool {
+		return isNew(p) && topology.Momentary(p.Kind) && (p.Kind != topology.KindUncovered || !failures)
+	})
+	return problems, slices.DeleteFunc(warnings, func(p topology.Problem) bool {
+		return topology.Settling(p.Kind) && isNew(p)
 	})
 }
 
 // overviewOf separates the commands from the text.
 func overviewOf(p topology.Problem, warning bool) overview.Problem {
 	out := overview.Problem{Kind: string(p.Kind), Warning: warning, Commands: []string{}}
-	var text []string
-	for row := range strings.SplitSeq(p.Text, "\n") {
-		switch command, is := strings.CutPrefix(row, topology.CommandIndent); {
-		case is:
-			out.Commands = append(out.Commands, command)
-		case strings.HasSuffix(row, ":") || strings.HasSuffix(row, "."):
-			text = append(text, row)
-		default:
-			text = append(text, row+".")
-		}
+	steps := stepsOf(capitalized(p.Text))
+	var texts []string
+	for _, step := range steps {
+		texts = append(texts, step.Text)
+		out.Commands = append(out.Commands, step.Commands...)
 	}
-	out.Text = strings.Join(text, " ")
-	// The command line prints a tag before the text. A first word with other characters is an address or a directive.
-	if word, _, _ := strings.Cut(out.Text, " "); word != "" && strings.Trim(word, "abcdefghijklmnopqrstuvwxyz") == "" {
-		out.Text = strings.ToUpper(word[:1]) + out.Text[1:]
+	out.Text = strings.Join(texts, " ")
+	if len(steps) > 1 {
+		out.Steps = steps
 	}
 	return out
+}
+
+// stepsOf splits a problem's text after each group of commands.
+func stepsOf(text string) []overview.Step {
+	steps := []overview.Step{{Commands: []string{}}}
+	for row := range strings.SplitSeq(text, "\n") {
+		last := &steps[len(steps)-1]
+		if command, is := strings.CutPrefix(row, topology.CommandIndent); is {
+			last.Commands = append(last.Commands, command)
+			continue
+		}
+		if !strings.HasSuffix(row, ":") && !strings.HasSuffix(row, ".") {
+			row += "."
+		}
+		if len(last.Commands) > 0 {
+			steps = append(steps, overview.Step{Text: row, Commands: []string{}})
+		} else {
+			last.Text = strings.TrimSpace(last.Text + " " + row)
+		}
+	}
+	return steps
+}
+
+// capitalized is for a text that the command line prints after a tag. A first word with other characters than letters
+// is an address or a directive.
+func capitalized(text string) string {
+	if word, _, _ := strings.Cut(text, " "); word != "" && strings.Trim(word, "abcdefghijklmnopqrstuvwxyz") == "" {
+		return strings.ToUpper(text[:1]) + text[1:]
+	}
+	return text
 }

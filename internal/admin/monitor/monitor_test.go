@@ -180,6 +180,7 @@ func TestMonitorWithAPrimaryThatRefuses(t *testing.T) {
 			return strings.Contains(st.Nodes[2].Error, reply) && st.Health.Status == want
 		})
 		require.Equal(t, want == overview.Warning, st.Problems[0].Kind == "not-checked", st.Problems)
+		require.Equal(t, want == overview.Warning, strings.Contains(st.Problems[0].Text, "Create it on the other nodes"))
 		require.Equal(t, want == overview.Warning, st.Nodes[2].Metrics == nil, "a refused user keeps nothing")
 	}
 }
@@ -238,6 +239,13 @@ func TestProblemCommands(t *testing.T) {
 	p := overviewOf(topology.Problem{Kind: topology.KindUnreachable, Text: "slot 1 is open\nRemove it:" + topology.CommandLine(nil, "del-node", "a b")}, false)
 	require.Equal(t, "Slot 1 is open. Remove it:", p.Text)
 	require.Equal(t, []string{"clusternode cluster del-node 'a b'"}, p.Commands)
+	require.Empty(t, p.Steps)
+
+	text := "Look:" + topology.CommandLine(nil, "check") + "\nThen repair it:" + topology.CommandLine(nil, "fix")
+	require.Equal(t, []overview.Step{
+		{Text: "Look:", Commands: []string{"clusternode cluster check"}},
+		{Text: "Then repair it:", Commands: []string{"clusternode cluster fix"}},
+	}, overviewOf(topology.Problem{Text: text}, true).Steps)
 }
 
 // FuzzParseReading gives the same reply to every probe. The result must have a JSON form.

@@ -134,6 +134,7 @@ type reading struct {
 	down        bool            // its cluster_state is fail
 	migrations  []overview.Migration
 	slowLog     []overview.SlowEntry
+	slowLogCut  bool // the node may have older entries
 	events      resp.Value
 	eventsAsked []string // the command that events answers
 	scope       string   // "" if it is unknown
@@ -245,6 +246,7 @@ func parseReading(q question, replies []resp.Value) (r *reading, err error) {
 			r.migrations = atomicMigrations(v)
 		case probeSlowLog:
 			r.slowLog = slowEntries(r.own.ID, v)
+			r.slowLogCut = len(v.Elems) >= slowLogPerNode
 		case probeEvents:
 			r.events = v
 			r.eventsAsked = q.events

@@ -65,6 +65,7 @@ func (m *dashboard) state(v *polledView, now time.Time) *overview.State {
 		st.ChangesHidden = st.ChangesHidden || p.hidesChanges
 		if p.last != nil {
 			st.SlowLog = append(st.SlowLog, p.last.slowLog...)
+			st.SlowLogCut = st.SlowLogCut || p.last.slowLogCut || len(st.SlowLog) > slowLogShown
 			st.Indexes = max(st.Indexes, p.last.indexes)
 		}
 		if m.current(p, now) && !n.Replica() {

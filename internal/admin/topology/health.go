@@ -15,6 +15,7 @@ import (
 const (
 	// momentaryFor is how long check waits for a problem that may pass, and lookAgainEvery how often it looks.
 	momentaryFor   = 3 * time.Second
+	settlingFor    = 2 * time.Second // the same for a warning
 	lookAgainEvery = 100 * time.Millisecond
 	// commandsShown limits the commands of a finding that many nodes share.
 	commandsShown = 6
@@ -29,18 +30,28 @@ func Momentary(kind health.Kind) bool {
 	}, kind)
 }
 
+// Settling reports whether a warning also appears for a moment after an ordinary change, such as a new replica.
+func Settling(kind health.Kind) bool {
+	return slices.Contains([]health.Kind{
+		health.Syncing, health.NotInSync, health.SingleCopy, health.VotersWaiting, health.TooFewVoters,
+		health.IdleWitness, health.SharedWaiting, health.AutopilotWaiting, health.RegionsWaiting, health.StandbyMissing,
+	}, kind)
+}
+
 func OfSlots(kind health.Kind) bool {
 	return kind == health.Disagreement || kind == health.SeveralOwners || kind == health.OpenSlots || kind == health.Uncovered
 }
 
-// Diagnose is view.diagnose, repeated while all problems may be momentary.
+// Diagnose is view.diagnose, repeated while a problem may be momentary, or a warning settling.
 func (s *Access) Diagnose(v *View) (problems, warnings []Problem) {
 	_ = v.Each(v.Nodes, s.askWithoutData) // a node keeps its first error
 	var doubts SlotDoubts
 	problems, warnings = v.Diagnose(false, &doubts)
 	before := ""
-	for end := time.Now().Add(momentaryFor); time.Now().Before(end) && s.Ctx.Err() == nil; {
-		if len(v.Nodes) == 1 || len(v.LostPrimaries()) > 0 || !slices.ContainsFunc(problems, func(p Problem) bool { return Momentary(p.Kind) }) {
+	for began := time.Now(); time.Since(began) < momentaryFor && s.Ctx.Err() == nil; {
+		mayPass := slices.ContainsFunc(problems, func(p Problem) bool { return Momentary(p.Kind) }) ||
+			time.Since(began) < settlingFor && slices.ContainsFunc(warnings, func(p Problem) bool { return Settling(p.Kind) })
+		if len(v.Nodes) == 1 || len(v.LostPrimaries()) > 0 || !mayPass {
 			break
 		}
 		if before == "" {
@@ -157,7 +168,12 @@ func (v *View) Diagnose(moving bool, doubts *SlotDoubts) (problems, warnings []P
 			warnings = append(warnings, Problem{health.Resharding, "slots are being moved. Open slots, and whether the nodes agree, are checked when that has ended."})
 		}
 	}
-	if silent := v.Filter(func(n *Node) bool { return reports[slices.Index(v.Nodes, n)].refused }); len(silent) > 0 {
+	if denied := v.Filter(func(n *Node) bool { return n.RefusesUser }); len(denied) > 0 {
+		warnings = append(warnings, Problem{health.Unchecked, fmt.Sprintf("the health of %s is unknown, because this "+
+			"user cannot log in there. Create it on the other nodes, with the same password.", names(denied))})
+	}
+	refusesInfo := func(n *Node) bool { return reports[slices.Index(v.Nodes, n)].refused && !n.RefusesUser }
+	if silent := v.Filter(refusesInfo); len(silent) > 0 {
 		warnings = append(warnings, Problem{health.Unchecked, fmt.Sprintf("the health of %s is unknown, because INFO is refused. Give the user the permission +info.", names(silent))})
 	}
 	uncovered := slices.ContainsFunc(problems, func(p Problem) bool { return p.Kind == health.Uncovered })

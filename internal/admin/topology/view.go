@@ -30,6 +30,7 @@ type Node struct {
 	Synchronous bool   // its shard has cluster-durability sync
 	LastDB      int    // the highest database that has keys and belongs to no tenant
 	Dataless    bool   // it may refuse DBSIZE, so Keys comes from INFO
+	RefusesUser bool   // a dashboard cannot log in, but counts it as alive because the other nodes do
 	Claimed     bool   // create has given it slots
 	Offset      int64  // replication offset, read only if its primary is unreachable
 	Witness     bool   // it has cluster-witness yes; Primaries leaves it out

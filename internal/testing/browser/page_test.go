@@ -49,7 +49,7 @@ func TestFailureAndMigrationAreMarked(t *testing.T) {
 	})
 	p.see("#health", "Down")
 	p.see("#shards .severity-2", "Failed, stale", "replied 42 s ago", "connection refused", "Link down")
-	p.see("#migrations li", "10.0.0.1:6379 → 10.0.0.2:6379", "3000–4095", "62%")
+	p.see("#migrations li", "10.0.0.1:6379 → 10.0.0.2:6379", "Batch of", "3000–4095", "62%")
 	p.see("#tenants", "jobs", "10.0.0.1:6379", "slot 7", "of 50", "<b>cache", "All shards")
 	p.see("#migrations li", "key by key", "Progress unknown")
 	p.see("#map-legend", "Migrating", "4,479 slots")

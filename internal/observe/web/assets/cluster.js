@@ -104,6 +104,7 @@ export function describeCluster(state) {
   });
   return {
     state, shards, owners,
+    known: state.health.status !== 'unknown', // If not, a slot without an owner may still be served.
     shardOf: slot => shards[owners[slot]],
     migrationOf: slot => state.migrations.find(({slots}) => slots.some(([first, last]) => first <= slot && slot <= last)),
     nameOf: id => labelOf(nodes.get(id)) || id.slice(0, 8) || 'an unknown node',

@@ -29,27 +29,29 @@ function standbyLag({list}) {
   return lags.length > 0 && total('Standby lag', lags.includes(null) ? 'Unknown' : lagTime(Math.max(...lags)));
 }
 
-export function showHealth({state, shards}) {
+export function showHealth({state, shards, known}) {
   const {level, word} = statusOf(state);
   render(byId('health'),
     h('span', {class: `emblem ${level}`}, icon(level)),
     h('div', null, h('strong', null, word), h('p', {class: 'muted'}, state.health.text)));
 
   const sum = (nodes, field, format) => {
-    const known = nodes.filter(node => node?.metrics);
-    return known.length ? format(known.reduce((n, node) => n + node.metrics[field], 0)) : missing;
+    const read = nodes.filter(node => node?.metrics);
+    if (read.length === 0) return missing;
+    const value = format(read.reduce((n, node) => n + node.metrics[field], 0));
+    return read.length < nodes.length ? [h('small', null, 'at least '), value] : value;
   };
   const owners = shards.filter(shard => shard.slots > 0).map(shard => shard.primary);
   const replying = state.nodes.filter(node => node.state === 'ok');
   render(byId('totals'),
-    total('Nodes replying', integer(replying.length), integer(state.nodes.length)),
-    total('Slots covered', integer(state.health.covered_slots), integer(slotCount)),
+    state.nodes.length > 0 && total('Nodes replying', integer(replying.length), integer(state.nodes.length)),
+    known ? total('Slots covered', integer(state.health.covered_slots), integer(slotCount)) : total('Slots covered', 'Unknown'),
     state.voters.state !== 'off' && total('Voters reachable', integer(state.voters.reachable), integer(state.voters.ids.length)),
     Boolean(state.regions?.active) && total('Active region', activeRegion(state.regions)),
     Boolean(state.regions) && standbyLag(state.regions),
     state.archive && total('Latest restore point', restorePoint(state.archive)),
     total('Keys', sum(owners, 'keys', integer)),
-    total('Clients', sum(replying, 'clients', integer)));
+    total('Clients', sum(state.nodes.filter(node => node.state !== 'stale'), 'clients', integer)));
 
   render(byId('regions'), (state.regions?.text ?? []).map(text => h('li', {key: text}, text)));
   render(byId('autopilot'), state.autopilot.text.map(text => h('li', {key: text}, text)));

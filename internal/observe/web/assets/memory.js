@@ -1,4 +1,4 @@
-// Memory by key prefix. The nodes sample their keys only when the viewer asks for it.
+// Memory by key prefix, and the largest keys. The nodes sample their keys only when the viewer asks for it.
 
 import {readMemory, sampleMemory} from './api.js';
 import {byId, h, render} from './dom.js';
@@ -38,6 +38,13 @@ const columns = [
   {title: 'Share', class: 'share', cell: shareCell},
 ];
 
+const keyColumns = [
+  {title: 'Largest keys', class: 'wide', cell: key => h('code', null, key.name)},
+  {title: 'Database', class: 'address', cell: databaseCell},
+  {title: 'Type', class: 'address', cell: key => key.type},
+  {title: 'Memory', class: 'number', cell: key => bytes(key.bytes)},
+];
+
 function summary({result, time}) {
   const method = result.exact ? 'All keys were measured' : `Estimated from a sample of ${count(result.sampled_keys, 'key')}`;
   return `${method} at ${timestamp(time)}. Keys use ${bytes(result.total.bytes)} of the primaries’ ${bytes(result.used_memory)}.`;
@@ -61,6 +68,8 @@ function draw() {
   render(byId('memory-status'), status());
   render(byId('memory-notes'), (result?.notes ?? []).map(note => h('li', {key: note}, note)));
   render(byId('memory'), rows.length > 0 && table(columns, h('tbody', null, rows)));
+  const keys = (result?.largest_keys ?? []).map(key => h('tr', {key: `${key.tenant} ${key.db} ${key.name}`}, cells(keyColumns, key)));
+  render(byId('memory-keys'), keys.length > 0 && table(keyColumns, h('tbody', null, keys)));
 }
 
 // follow shows the reply to first, and then the progress of a running sample.

@@ -23,19 +23,20 @@ function scalingEntry({state, shards, scaling: {slots_moved: moved, slots_total:
 
 // While the cluster scales, a migration is one of many batches, and has no bar of its own.
 function entry({source, target, slots, atomic, state, message, progress}) {
-  const details = [`${count(countSlots(slots), 'slot')}: ${slotRanges(slots)}`, atomic ? 'atomic' : 'key by key', stateText(state), message];
+  const details = [`Batch of ${count(countSlots(slots), 'slot')}: ${slotRanges(slots)}`, atomic ? 'atomic' : 'key by key', stateText(state), message];
   return h('li', {key: `${source} ${target}`},
     h('div', null,
       h('p', null, `${cluster.nameOf(source)} → ${cluster.nameOf(target)}`),
       h('small', null, details.filter(Boolean).join(' · '))),
     !cluster.state.autopilot.scaling && (progress === null
       ? h('span', {class: 'muted'}, 'Progress unknown')
-      : bar(progress, 'Keys sent')));
+      : bar(progress, 'Keys of this batch that are sent')));
 }
 
 function draw() {
   const {migrations, autopilot} = cluster.state;
   byId('migrations-part').hidden = migrations.length === 0 && !autopilot.scaling;
+  byId('migrations-hint').hidden = Boolean(autopilot.scaling);
   render(byId('migrations'), [autopilot.scaling && scalingEntry(autopilot), ...pages.select(migrations).map(entry)]);
 }
 

@@ -90,7 +90,7 @@ function paintLabels(context, grid, cluster, scale) {
     const box = grid.boxes(first, last).find(([, , , height]) => height >= 18 * scale);
     if (!box) continue;
     const primary = cluster.shards[owner]?.primary;
-    const text = primary ? primary.label + downNote(primary) : 'No owner';
+    const text = primary ? primary.label + downNote(primary) : cluster.known ? 'No owner' : 'Unknown';
     const [, y, width, height] = box;
     const middle = y + height / 2;
     const length = Math.min(context.measureText(text).width, width - 32 * scale);
@@ -135,7 +135,8 @@ export function paintSlots(canvas, cluster, heat, selected) {
   if (selected) fill(themeValue('map-fade'), where(slot => cluster.shardOf(slot) !== selected));
   if (!heat && ['even', 'odd'].includes(selected?.color)) fill(themeValue('accent'), selected.primary.slots);
 
-  const unserved = where(slot => !cluster.shardOf(slot) || isDown(cluster.shardOf(slot).primary));
+  if (!cluster.known) fill(pattern(context, 'dots', themeValue('muted'), scale), where(slot => !cluster.shardOf(slot)));
+  const unserved = where(slot => cluster.shardOf(slot) ? isDown(cluster.shardOf(slot).primary) : cluster.known);
   fill(themeValue('bad-soft'), unserved);
   fill(pattern(context, 'cross', themeValue('bad'), scale), unserved);
   if (!heat || cluster.shards.length <= mostColoredOwners) paintBorders(context, grid, cluster.owners, Math.max(1, Math.round(scale)));

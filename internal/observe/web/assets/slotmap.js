@@ -28,7 +28,7 @@ function describeSlot(slot) {
   const migration = cluster.migrationOf(slot);
   const value = heat?.values[slot];
   return [
-    primary ? `owned by ${cluster.nameOf(primary.id)}${downNote(primary)}` : 'no owner',
+    primary ? `owned by ${cluster.nameOf(primary.id)}${downNote(primary)}` : cluster.known ? 'no owner' : 'owner unknown',
     migration && `migrating to ${cluster.nameOf(migration.target)}`,
     value >= 0 && (heat.estimated ? 'about ' : '') + heat.format(value),
   ].filter(Boolean).join(' · ');
@@ -65,7 +65,7 @@ function draw() {
 
   // Most updates change only metrics of nodes, which the map does not show.
   const layout = JSON.stringify([
-    selected?.id,
+    selected?.id, cluster.known,
     cluster.shards.map(({primary, color}) => primary && [primary.label, downNote(primary), primary.slots, color]),
     cluster.state.migrations.map(migration => migration.slots),
   ]);
@@ -104,6 +104,7 @@ function colorBy(metric) {
 
 map.addEventListener('pointermove', inspectPointer);
 map.addEventListener('pointerdown', inspectPointer);
+map.addEventListener('click', inspectPointer); // A finger leaves the map before the map gets the focus.
 map.addEventListener('pointerleave', () => document.activeElement === map || inspect(null));
 map.addEventListener('focus', () => inspect(cursor ?? slotOfKey() ?? 0));
 map.addEventListener('blur', () => inspect(null));

@@ -21,6 +21,10 @@ const columns = [
 
 function draw() {
   const rows = pages.select(cluster.state.slow_log).map(entry => h('tr', {key: `${entry.node} ${entry.id}`}, cells(columns, entry)));
+  render(byId('slowlog-cut'), cluster.state.slow_log_cut && [
+    'Only the newest entries are shown, so slower ones may be missing. ',
+    h('code', null, 'clusternode cluster slowlog'), ' reads the whole logs.',
+  ]);
   render(byId('slowlog'), rows.length
     ? table(columns, h('tbody', null, rows))
     : h('p', {class: 'empty'}, 'No slow commands to show. Nodes log those that take longer than ', h('code', null, 'slowlog-log-slower-than'), '.'));
