@@ -107,7 +107,9 @@ func (is *inSyncSet) reviseSet() (waitsFor string) {
 	case !s.on():
 		return is.startSync(wanted)
 	case !wanted:
-		is.logf(LogWarning, "This shard has cluster-durability async: replication becomes asynchronous")
+		if is.self.owner() { // a node without slots may only have left a cluster, and with it the stored mode
+			is.logf(LogWarning, "This shard has cluster-durability async: replication becomes asynchronous")
+		}
 		is.joining = nil
 		is.propose(nil)
 	default:

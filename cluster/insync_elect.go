@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -225,7 +226,9 @@ func (is *inSyncSet) stayInSet() {
 
 // warnForgotten logs that CLUSTER FORGET removes a node that the guarantee rests on.
 func (is *inSyncSet) warnForgotten(n *node) {
-	if s := is.shardSync(); s.on() && (n.owner() || s.members.hasID(n.id)) {
+	s, p := is.shardSync(), cmp.Or(is.nodes[is.self.rec.Primary], is.self)
+	primaryHasAll := p != n && (p == is.self || is.connected(p)) && s.members.has(p.incarnation())
+	if s.on() && (n.owner() || s.members.hasID(n.id) && !primaryHasAll) {
 		is.logf(LogWarning, "CLUSTER FORGET of %s gives up the guarantee of synchronous replication: acknowledged writes that depend on that node may be lost", n.label())
 	}
 }
