@@ -35,6 +35,7 @@ var matrix = []struct{ client, folder, prepare, run string }{
 	{"Lettuce", "java", "javac -cp \"$JARS\" -d $MADE/java LettuceRounds.java", "java -cp \"$JARS:$MADE/java\" LettuceRounds"},
 	{"ioredis", "node", installModules, "node ioredis.js"},
 	{"node-redis", "node", installModules, "node node-redis.js"},
+	{"valkey-glide", "node", installModules, "node glide.js"},
 	{"redis-rs", "rust", "CARGO_PROFILE_DEV_DEBUG=false cargo build --quiet --locked --target-dir $MADE/rust", "$MADE/rust/debug/redis-rs"},
 }
 
