@@ -20,6 +20,9 @@ func (m *Machine) AddSlots(now time.Duration, ranges []slots.Range) error {
 	if err := checkNoWitness(m.self); err != nil {
 		return err
 	}
+	if !m.self.primary() {
+		return errAddSlotsReplica
+	}
 	dead := m.hasFailedCompetitor()
 	if dead {
 		if err := m.canBump(); err != nil {

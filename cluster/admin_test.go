@@ -49,6 +49,13 @@ func ranges(t *testing.T, text string) []slots.Range {
 	return out
 }
 
+func TestReplicaAddsNoSlots(t *testing.T) {
+	s := newSyncSim(t, 1, 0, threeShards(1)...)
+	m := s.nodes[3].m
+	require.NoError(t, m.DelSlots(s.now, ranges(t, "5")))
+	require.Equal(t, errAddSlotsReplica, m.AddSlots(s.now, ranges(t, "5")))
+}
+
 // TestAdminErrors: every refusal has Redis' text and changes nothing.
 func TestAdminErrors(t *testing.T) {
 	peer, replica, unknown := id40("2"), id40("3"), id40("9")

@@ -13,6 +13,7 @@ const (
 	errReplicateChain  = Error("ERR I can only replicate a master, not a replica.")
 	errReplicateData   = Error("ERR To set a master the node must be empty and without assigned slots.")
 	errSetSlotReplica  = Error("ERR Please use SETSLOT only with masters.")
+	errAddSlotsReplica = Error("ERR Please use ADDSLOTS only with masters.")
 	errTargetReplica   = Error("ERR Target node is not a master")
 	errFlushSlotsData  = Error("ERR DB must be empty to perform CLUSTER FLUSHSLOTS.")
 	errEpochOthers     = Error("ERR The user can assign a config epoch only when the node does not know any other node.")

@@ -110,10 +110,9 @@ func (c *Config) mayChange(pairs []Pair, loopback bool) ([]*Directive, error) {
 		if err := c.CheckProtected(p, loopback); err != nil {
 			return nil, err
 		}
-		for _, before := range pairs[:i] {
-			// By name: a directive and its alias in one command are two
-			// parameters, and the last one wins.
-			if strings.EqualFold(before.Name, p.Name) {
+		for j, before := range pairs[:i] {
+			// CONFIG GET * lists a directive and its alias, so a command may have both if they agree.
+			if strings.EqualFold(before.Name, p.Name) || ds[j] == d && before.Value != p.Value {
 				return nil, &SetError{Arg: p.Name, Reason: "duplicate parameter"}
 			}
 		}

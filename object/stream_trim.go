@@ -189,6 +189,9 @@ func (s *Stream) trimWithin(t *tree, p *position, o *StreamTrim) (n int64, first
 	fields, _ := nodeFields(lp)
 	from := skipDeleted(lp, nodeBegin(lp), fields)
 	n, end := s.trimCount(lp, from, node, o)
+	if entries, _ := nodeCounts(lp); n == entries { // newer servers do not load a pack that has only deleted entries
+		return n, false, t.removeAt(p)
+	}
 	cell, err := growFor(t, p, countRoom(lp, n))
 	if err != nil {
 		return 0, false, err

@@ -150,3 +150,38 @@ func TestSpareDoesNotWaitForReplicas(t *testing.T) {
 	require.Equal(t, ":0", c.do("WAIT", "1", "0"))
 	require.Equal(t, "*[:0 :0]", c.do("WAITAOF", "0", "1", "0"))
 }
+
+func TestCorrectedSettingsAndCounters(t *testing.T) {
+	t.Parallel()
+	c := startNode(t, false).dial()
+	do := func(commands string) (reply string) {
+		for command := range strings.SplitSeq(commands, ";") {
+			reply = c.do(strings.Fields(command)...)
+		}
+		return reply
+	}
+	require.Contains(t, do("XADD s 1 f v; XADD s 2 f v; XDEL s 2; XTRIM s MINID 2; XINFO STREAM s"), `"radix-tree-keys" :0`)
+	require.Contains(t, do("AUTH nobody wrong; INFO stats"), "acl_access_denied_auth:1")
+	require.Contains(t, do("CONFIG RESETSTAT; INFO stats"), "acl_access_denied_auth:0")
+	require.Contains(t, do("CONFIG SET busy-reply-threshold 100 lua-time-limit 200"), "duplicate parameter")
+	require.Equal(t, "+OK", do("CONFIG SET busy-reply-threshold 100 lua-time-limit 100"))
+	library := "#!lua name=l\nredis.register_function('f', function() end) redis.register_function('F', function() end)"
+	require.Equal(t, "-ERR Function F already exists", c.do("FUNCTION", "LOAD", library))
+}
+
+func TestTrimsAreReplicatedWithoutLimit(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	n := startNode(t, false, "--dir", dir, "--appendonly", "yes", "--stream-node-max-entries", "1")
+	<-n.s.Loaded()
+	c := n.dial()
+	for _, command := range []string{
+		"XADD s 1 f v", "XADD s 2 f v", "XADD s LIMIT 5 MAXLEN ~ 2 LIMIT 9 3-* f v", "XTRIM s MINID ~ 3 LIMIT 9",
+	} {
+		require.NotContains(t, c.do(strings.Fields(command)...), "-ERR")
+	}
+	log, err := os.ReadFile(filepath.Join(dir, "appendonlydir", "appendonly.aof.1.incr.aof"))
+	require.NoError(t, err)
+	require.Contains(t, string(log), string(encode("XADD", "s", "MAXLEN", "=", "2", "3-0", "f", "v"))+
+		string(encode("XTRIM", "s", "MINID", "=", "3-0")))
+}

@@ -29,6 +29,7 @@ func (s *Server) resetStat() {
 	s.pool.mu.Unlock()
 	s.repl.primary.ResetStats()
 	s.net.proxy.ResetStats()
+	s.access.Log.ResetCounters()
 	s.memory.resetStat()
 	s.resetSlotUsage()
 	s.counters.Reset(s.ks.HouseStats(), s.scripting.cache.Stats().Evicted)

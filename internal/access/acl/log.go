@@ -95,5 +95,12 @@ func (l *Log) Reset() {
 	l.entries = nil
 }
 
+// ResetCounters is for CONFIG RESETSTAT.
+func (l *Log) ResetCounters() {
+	for i := range l.denied {
+		l.denied[i].Store(0)
+	}
+}
+
 // Denied returns how many events had this reason.
 func (l *Log) Denied(r Reason) int64 { return l.denied[r].Load() }

@@ -242,8 +242,9 @@ func (c *Ctx) rewriteLong(size int, bytes any) {
 
 // ArgEdit is an argument that stands in the place of another one.
 type ArgEdit struct {
-	At  int
-	Arg []byte
+	At   int
+	Arg  []byte
+	Drop bool // the argument is left out
 }
 
 // RewriteArgs is Rewrite with the arguments that came, some of them edited, in
@@ -252,12 +253,21 @@ func (c *Ctx) RewriteArgs(edits ...ArgEdit) {
 	if !c.Effects.wanted {
 		return
 	}
-	c.RewriteHead(max(len(c.Args), edits[len(edits)-1].At+1))
-	for i, a := range c.Args {
-		if len(edits) > 0 && edits[0].At == i {
-			a, edits = edits[0].Arg, edits[1:]
+	n := max(len(c.Args), edits[len(edits)-1].At+1)
+	for _, e := range edits {
+		if e.Drop {
+			n--
 		}
-		c.RewriteArg(a)
+	}
+	c.RewriteHead(n)
+	for i, a := range c.Args {
+		e := ArgEdit{Arg: a}
+		if len(edits) > 0 && edits[0].At == i {
+			e, edits = edits[0], edits[1:]
+		}
+		if !e.Drop {
+			c.RewriteArg(e.Arg)
+		}
 	}
 	for _, e := range edits {
 		c.RewriteArg(e.Arg)

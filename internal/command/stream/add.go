@@ -27,7 +27,7 @@ const (
 type addOptions struct {
 	trims      bool
 	trim       object.StreamTrim
-	limited    bool // LIMIT was given
+	limitsAt   []int // the arguments that are the word LIMIT
 	noMkStream bool
 	idGiven    bool // not *
 	seqGiven   bool // not ms-*
@@ -59,12 +59,12 @@ func parseAdd(c *core.Ctx, add bool) (o addOptions, problem string) {
 			o.trim.ByID = len(arg) == len("minid")
 			problem = o.threshold(c.Args)
 		case more > 0 && core.EqualFold(arg, "limit"):
+			o.limitsAt = append(o.limitsAt, o.idAt)
 			o.idAt++
 			o.trim.MaxWork, problem = core.ParseBetween(c.Args[o.idAt], math.MinInt64, math.MaxInt64, "")
 			if problem == "" && o.trim.MaxWork < 0 {
 				problem = errLimit
 			}
-			o.limited = true
 		case add && core.EqualFold(arg, "nomkstream"):
 			o.noMkStream = true
 		case o.refs == refsDefault && parseRefPolicy(arg) != refsDefault:
@@ -130,9 +130,9 @@ func (o *addOptions) settle(c *core.Ctx, add bool) (problem string) {
 		return errLimitAlone
 	case !add && !o.trims:
 		return errNoTrim
-	case o.limited && !o.trim.Approx:
+	case o.limitsAt != nil && !o.trim.Approx:
 		return errLimitExact
-	case !o.limited && o.trim.Approx:
+	case o.limitsAt == nil && o.trim.Approx:
 		o.trim.MaxWork = 100 * c.Env.Settings.StreamNodeMaxEntries.Load()
 		if o.trim.MaxWork <= 0 {
 			o.trim.MaxWork = 10_000

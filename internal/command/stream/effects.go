@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"slices"
 	"strconv"
 
 	"clusternode/internal/command/core"
@@ -96,8 +97,7 @@ func rewriteTrim(c *core.Ctx, s *object.Stream, o *addOptions, id *object.Stream
 	if !c.Propagates() {
 		return
 	}
-	var edits [3]core.ArgEdit
-	n := 0
+	edits := make([]core.ArgEdit, 0, 5)
 	var threshold, own [41]byte
 	if o.trims && o.trim.Approx {
 		first := object.MaxStreamID
@@ -111,13 +111,16 @@ func rewriteTrim(c *core.Ctx, s *object.Stream, o *addOptions, id *object.Stream
 		if !o.trim.ByID {
 			text = strconv.AppendUint(threshold[:0], s.Len(), 10)
 		}
-		edits[0], edits[1], n = core.ArgEdit{At: o.trimAt - 1, Arg: wordExactly}, core.ArgEdit{At: o.trimAt, Arg: text}, 2
+		edits = append(edits, core.ArgEdit{At: o.trimAt - 1, Arg: wordExactly}, core.ArgEdit{At: o.trimAt, Arg: text})
+		for _, at := range o.limitsAt { // a client may not combine LIMIT with "=", and some tools replay as clients
+			edits = append(edits, core.ArgEdit{At: at, Drop: true}, core.ArgEdit{At: at + 1, Drop: true})
+		}
+		slices.SortFunc(edits, func(a, b core.ArgEdit) int { return a.At - b.At })
 	}
 	if id != nil {
-		edits[n] = core.ArgEdit{At: o.idAt, Arg: id.Append(own[:0])}
-		n++
+		edits = append(edits, core.ArgEdit{At: o.idAt, Arg: id.Append(own[:0])})
 	}
-	if n > 0 {
-		c.RewriteArgs(edits[:n]...)
+	if len(edits) > 0 {
+		c.RewriteArgs(edits...)
 	}
 }

@@ -89,7 +89,7 @@ func (t *Tenant) changed(base *script.Registry, c TenantChange) (*script.Registr
 			return nil, err
 		}
 	}
-	if err := base.Conflict(added, c.Replace); err != nil {
+	if err := c.admit(base, added); err != nil {
 		return nil, err
 	}
 	next := base.With(added...)
