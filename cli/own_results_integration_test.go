@@ -12,9 +12,9 @@ import (
 
 func TestAdviceRestoresAStraySetting(t *testing.T) {
 	p := newPatient(t)
-	p.form(3, 1, patientBus+" --maxmemory 1gb")
-	p.do(1, "CONFIG SET maxmemory-policy allkeys-lru")
-	p.pending = []string{"$1 CONFIG SET maxmemory-policy noeviction"}
+	p.form(3, 1, patientBus)
+	p.do(0, "CONFIG SET maxmemory-policy allkeys-lru")
+	p.pending = []string{"$0 CONFIG SET maxmemory-policy noeviction"}
 	p.cure("settings-differ")
 	for _, n := range p.nodes {
 		reply, err := n.Do("CONFIG", "GET", "maxmemory-policy")
