@@ -64,6 +64,7 @@ func TestDefaultLogSurvivesCommandsThatRestoreNothing(t *testing.T) {
 		"chown of each name":  "chown $(id -u) *",
 		"chown of the file":   "chown $(id -u) dump.rdb",
 		"file moved and back": "mv dump.rdb other; mv other dump.rdb",
+		"another inode":       "cp -p dump.rdb other; mv other dump.rdb",
 		"chmod":               "chmod 400 dump.rdb",
 		"ln":                  "ln dump.rdb backup",
 		"cp -a and back":      "mkdir .copy; cp -a * .copy; rm -r *; cp -a .copy/* .",

@@ -134,9 +134,9 @@ func TestOperatorOverridesTheDefaultLog(t *testing.T) {
 			n.shutDown(t, ShutdownFlags{NoSave: true})
 			require.NoError(t, os.WriteFile(n.dumpPath(), older, 0o600))
 		}, ":1", partial},
-		"restored with its times": {func(t *testing.T, n *restartable, _, _ []byte) {
+		"restored in a copy of the directory": {func(t *testing.T, n *restartable, _, _ []byte) {
 			n.s.Close()
-			n.shell(t, "cp -p dump.rdb backup; mv backup dump.rdb")
+			n.shell(t, "mkdir .copy; cp -a * .copy; rm -r *; mv .copy/* .; touch dump.rdb")
 		}, ":2", ":3"},
 		"restored, then chown": {func(t *testing.T, n *restartable, _, _ []byte) {
 			n.s.Close()
