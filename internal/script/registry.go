@@ -193,20 +193,6 @@ func (r *Registry) Conflict(added []StoredLibrary, replace bool) error {
 	return nil
 }
 
-// CheckNames returns an error reply if two functions of a library differ only in case, so that FCALL cannot reach one.
-// It is for new libraries: stored ones must still load.
-func (l StoredLibrary) CheckNames() error {
-	seen := map[string]bool{}
-	for _, f := range l.Functions() {
-		name := strings.ToLower(f.Name)
-		if seen[name] {
-			return fmt.Errorf("ERR Function %s already exists", f.Name)
-		}
-		seen[name] = true
-	}
-	return nil
-}
-
 // LibraryName returns the name in the first line of a library, or "" if there is none. It does
 // not validate the rest of the line, so it also works for libraries of other engines.
 func LibraryName(code []byte) string {

@@ -83,17 +83,7 @@ func (c Change) Conflict(base *script.Registry) error {
 			return err
 		}
 	}
-	return c.admit(base, c.compiled)
-}
-
-// admit returns the error reply for adding a client's compiled libraries to base, or nil.
-func (c Change) admit(base *script.Registry, added []script.StoredLibrary) error {
-	if c.load {
-		if err := added[0].CheckNames(); err != nil {
-			return err
-		}
-	}
-	return base.Conflict(added, c.Replace)
+	return base.Conflict(c.compiled, c.Replace)
 }
 
 // Difference compares two registries. deleted are the libraries of from that to lacks or has with other code, and loaded

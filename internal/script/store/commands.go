@@ -120,20 +120,20 @@ func (s *Libraries) changeFunctions(x *core.Ctx, next *script.Registry) {
 //
 // Commands from the primary or the AOF always succeed and always replace. An AOF that was
 // rewritten by a version without scripting can load one library several times.
-func (s *Libraries) addLibraries(x *core.Ctx, base *script.Registry, c Change) (added []script.StoredLibrary, err error) {
+func (s *Libraries) addLibraries(x *core.Ctx, base *script.Registry, sources [][]byte, replace bool) (added []script.StoredLibrary, err error) {
 	if x.C.Has(core.ClientPrimary) {
-		for _, code := range c.Sources {
+		for _, code := range sources {
 			added = append(added, s.LoadStored(code))
 		}
 	} else {
-		for _, code := range c.Sources {
+		for _, code := range sources {
 			l, err := s.loadLibrary(code, functionLoadTimeout)
 			if err != nil {
 				return nil, err
 			}
 			added = append(added, l)
 		}
-		if err := c.admit(base, added); err != nil {
+		if err := base.Conflict(added, replace); err != nil {
 			return nil, err
 		}
 	}
@@ -160,7 +160,7 @@ func (s *Libraries) handleFunctionLoad(x *core.Ctx) {
 	}
 	var added []script.StoredLibrary
 	if err == nil {
-		added, err = s.addLibraries(x, base, c)
+		added, err = s.addLibraries(x, base, c.Sources, replace)
 	}
 	if err != nil {
 		x.W.Error(err.Error())
@@ -230,7 +230,7 @@ func (s *Libraries) handleFunctionRestore(x *core.Ctx) {
 		base = noFunctions
 	}
 	if err == nil {
-		_, err = s.addLibraries(x, base, c)
+		_, err = s.addLibraries(x, base, c.Sources, c.Replace)
 	}
 	if err != nil {
 		x.W.Error(err.Error())

@@ -89,7 +89,7 @@ func (t *Tenant) changed(base *script.Registry, c TenantChange) (*script.Registr
 			return nil, err
 		}
 	}
-	if err := c.admit(base, added); err != nil {
+	if err := base.Conflict(added, c.Replace); err != nil {
 		return nil, err
 	}
 	next := base.With(added...)
