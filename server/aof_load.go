@@ -164,7 +164,10 @@ func (l *aofLoad) Replay(f aof.File, r *aof.Reader, read int64) error {
 	a := l.s.newFileApplier()
 	defer a.Close()
 	a.SetDialect(l.foreign.Dialect)
-	a.foreign = l.foreign.Dialect != dialect.Original
+	a.newer = l.foreign.Dialect != dialect.Original
+	if l.load.Foreign() {
+		a.SetForeign()
+	}
 	var commands []byte
 	var compressor replayCompressor
 	for {
@@ -218,7 +221,8 @@ func (a *applier) failedInFile(name, text string) {
 		}
 		return
 	}
-	if a.foreign && !runsScript(a.worker.cx.Spec) || a.Marked() && strings.HasPrefix(name, "json.") {
+	unknownOption := text == resp.ErrSyntax || strings.HasPrefix(text, "ERR wrong number of arguments")
+	if (a.newer || unknownOption) && !runsScript(a.worker.cx.Spec) || a.Marked() && strings.HasPrefix(name, "json.") {
 		a.refused = strings.ToUpper(name) + " failed with " + strconv.Quote(text[:min(len(text), 200)])
 	}
 	if a.s.bus != nil && (name == "select" || name == "move" || name == "copy") {

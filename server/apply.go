@@ -36,7 +36,7 @@ type applier struct {
 	unknown   string // the error of a command in a file that does not exist here
 	noDB      bool   // a command in a file needs a database that the cluster node does not have
 	otherSlot bool   // or moves a key to a database that was not pinned then
-	foreign   bool   // a newer Redis or Valkey has written the file, so it may have unknown options
+	newer     bool   // a newer Redis or Valkey has written the file, so it may have unknown options
 	refused   string // says which command in another server's file has failed
 }
 

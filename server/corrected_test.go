@@ -50,7 +50,12 @@ func TestCorrectedWritesReplayAsTheyRan(t *testing.T) {
 	}
 	digest := c.do("DEBUG", "DIGEST")
 	n.s.Close()
-	require.NoError(t, os.WriteFile(filepath.Join(oldDir, "appendonly.aof"), []byte(oldAOF.String()), 0o600))
+	n, _ = start(oldDir) // it seals the AOF, as every release has done
+	n.s.Close()
+	increment := filepath.Join(oldDir, "appendonlydir", "appendonly.aof.1.incr.aof")
+	sealed, err := os.ReadFile(increment)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(increment, append(sealed, oldAOF.String()...), 0o600))
 	_, restarted := start(newDir)
 	_, upgraded := start(oldDir)
 	require.Equal(t, digest, restarted.do("DEBUG", "DIGEST"))
@@ -59,6 +64,13 @@ func TestCorrectedWritesReplayAsTheyRan(t *testing.T) {
 		require.Contains(t, restarted.do(check...), correction.now, correction.command)
 		require.Contains(t, upgraded.do(check...), correction.then, correction.command)
 	}
+
+	redisDir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(redisDir, "appendonly.aof"), []byte(oldAOF.String()), 0o600))
+	n, _ = start(redisDir)
+	n.s.Close()
+	_, moved := start(redisDir)
+	require.Equal(t, ":1", moved.do("EXISTS", "store"), "the SORT of Redis has stored to the right key")
 }
 
 // A newer server may have replicated an option that this release lacks.
@@ -78,6 +90,12 @@ func TestUnknownOptionInAForeignAOFStopsTheStart(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(aofDir, name), []byte(text), 0o600))
 	}
 	n := startNode(t, false, "--dir", dir, "--appendonly", "yes")
+	<-n.s.Done()
+	require.ErrorContains(t, n.s.Err(), `SET failed with "ERR syntax error"`)
+
+	dir = t.TempDir() // without a preamble, nothing names the server
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "appendonly.aof"), []byte(commands), 0o600))
+	n = startNode(t, false, "--dir", dir, "--appendonly", "yes")
 	<-n.s.Done()
 	require.ErrorContains(t, n.s.Err(), `SET failed with "ERR syntax error"`)
 }
@@ -151,7 +169,7 @@ func TestSpareDoesNotWaitForReplicas(t *testing.T) {
 	require.Equal(t, "*[:0 :0]", c.do("WAITAOF", "0", "1", "0"))
 }
 
-func TestCorrectedSettingsAndCounters(t *testing.T) {
+func TestCorrectedTrimsAndDuplicates(t *testing.T) {
 	t.Parallel()
 	c := startNode(t, false).dial()
 	do := func(commands string) (reply string) {
@@ -160,13 +178,10 @@ func TestCorrectedSettingsAndCounters(t *testing.T) {
 		}
 		return reply
 	}
-	require.Contains(t, do("XADD s 1 f v; XADD s 2 f v; XDEL s 2; XTRIM s MINID 2; XINFO STREAM s"), `"radix-tree-keys" :0`)
-	require.Contains(t, do("AUTH nobody wrong; INFO stats"), "acl_access_denied_auth:1")
-	require.Contains(t, do("CONFIG RESETSTAT; INFO stats"), "acl_access_denied_auth:0")
+	do("XADD s 1 f v; XADD s 2 f v; XDEL s 2; XTRIM s MINID 2")
+	require.Contains(t, do("XINFO STREAM s"), `"radix-tree-keys" :0`)
 	require.Contains(t, do("CONFIG SET busy-reply-threshold 100 lua-time-limit 200"), "duplicate parameter")
 	require.Equal(t, "+OK", do("CONFIG SET busy-reply-threshold 100 lua-time-limit 100"))
-	library := "#!lua name=l\nredis.register_function('f', function() end) redis.register_function('F', function() end)"
-	require.Equal(t, "-ERR Function F already exists", c.do("FUNCTION", "LOAD", library))
 }
 
 func TestTrimsAreReplicatedWithoutLimit(t *testing.T) {

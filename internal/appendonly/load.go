@@ -63,6 +63,9 @@ func (l *Load) Empty() bool { return len(l.log.Files()) == 0 }
 // Sealed reports whether this server, and not Redis or Valkey, was the last to write the files.
 func (l *Load) Sealed() bool { return l.log.Seals().Secret != 0 }
 
+// Foreign reports whether another server has written the files. That includes a single file in the form of Redis 6.
+func (l *Load) Foreign() bool { return !l.Sealed() || l.log.Upgraded }
+
 // Edited reports whether Read has loaded a file that does not match its checksums.
 func (l *Load) Edited() bool { return l.edited }
 

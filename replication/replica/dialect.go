@@ -33,10 +33,14 @@ type origin struct {
 	guessed bool // the dialect is that of the last connection
 	needed  bool // a command waits for identify
 	marked  bool // a command was marked
+	foreign bool // they are from a file that no release of this server has written
 }
 
 // SetDialect says who wrote the commands of a file.
 func (in *Input) SetDialect(d dialect.Dialect) { in.origin.dialect = d }
+
+// SetForeign says that another server wrote them. Redis 7.2 has the same dialect as this one.
+func (in *Input) SetForeign() { in.origin.foreign = true }
 
 // Marked reports whether Mark has marked a command as another server's.
 func (in *Input) Marked() bool { return in.origin.marked }
@@ -46,7 +50,7 @@ func (in *Input) Marked() bool { return in.origin.marked }
 func (in *Input) Mark(name []byte) bool {
 	switch o := &in.origin; {
 	case core.EqualFold(name, "sort"):
-		if o.dialect != dialect.Original || in.wire != nil && in.wire.RefusedVersion() {
+		if o.foreign || o.dialect != dialect.Original || in.wire != nil && in.wire.RefusedVersion() {
 			copy(name, core.ForeignSort)
 			o.marked = true
 		}
