@@ -69,13 +69,15 @@ func (m *Machine) HelloFrom(from Caller, payload string) {
 }
 
 // helloOnNode processes a hello message from a node's channel, on which applications may be able to publish. While the
-// primary works, such a message must not lead to an unknown address, which would get auth-pass and the clients.
+// primary works, such a message may lead only to a replica that was promoted. Any other address would get auth-pass
+// and the clients.
 func (m *Machine) helloOnNode(payload string) {
 	h, err := parseHello(payload)
 	if g := m.byName[h.name]; err == nil && g != nil {
 		works := !g.primary.sdown() && g.primary.reportedRole == rolePrimary
-		known := m.same(h.primary, g.primary.addr) || m.find(g.replicas, h.primary) != nil
-		if works && !known {
+		replica := m.find(g.replicas, h.primary)
+		promoted := replica != nil && replica.reportedRole == rolePrimary
+		if works && !promoted && !m.same(h.primary, g.primary.addr) {
 			h.configEpoch = 0 // the sender still counts as a sentinel
 		}
 		m.processHello(h)

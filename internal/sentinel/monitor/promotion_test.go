@@ -212,14 +212,16 @@ func TestAbortedHandoverAcceptsNoWriteWithoutATransaction(t *testing.T) {
 func TestNodeChannelLeadsToNoUnknownAddress(t *testing.T) {
 	w := deploy(t, 1, threeHosts)
 	sentinel := w.sentinels[0]
-	primaryAfterHello := func() string {
-		sentinel.input(func(m *Machine) { m.helloOnNode("10.0.0.3,26379," + w.sentinels[2].m.id + ",9,g0,10.9.9.9,6379,9") })
+	primaryAfterHello := func(host string) string {
+		hello := "10.0.0.3,26379," + w.sentinels[2].m.id + ",9,g0," + host + ",6379,9"
+		sentinel.input(func(m *Machine) { m.helloOnNode(hello) })
 		return sentinel.m.byName["g0"].primary.addr.host
 	}
-	require.NotEqual(t, "10.9.9.9", primaryAfterHello())
+	require.Equal(t, "10.0.0.1", primaryAfterHello("10.0.0.3"), "that is still a replica")
+	require.Equal(t, "10.0.0.1", primaryAfterHello("10.9.9.9"))
 	w.nodes[0].hung = true
 	w.runUntil(2*downAfter, sentinel.m.byName["g0"].primary.sdown)
-	require.Equal(t, "10.9.9.9", primaryAfterHello(), "this sentinel may have missed a new replica")
+	require.Equal(t, "10.9.9.9", primaryAfterHello("10.9.9.9"), "this sentinel may have missed a new replica")
 }
 
 func TestLeaderGivesUpAfterTilt(t *testing.T) {
