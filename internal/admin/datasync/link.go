@@ -192,8 +192,10 @@ func (l *link) refused(c sentCommand, key []byte, reply string) error {
 // isUnknownForm reports whether an error reply is about the form of a command, and not about the data.
 func isUnknownForm(reply string) bool {
 	reply = strings.ToLower(reply)
-	return slices.ContainsFunc([]string{"crossslot", "syntax error", "wrong number of arguments", "unknown subcommand", "unknown argument", "unsupported option"},
-		func(text string) bool { return strings.Contains(reply, text) })
+	return slices.ContainsFunc([]string{
+		"crossslot", "syntax error", "wrong number of arguments", "unknown subcommand", "unknown argument",
+		"unsupported option", "min or max is not a float", "bit offset is not an integer", // older servers took these
+	}, func(text string) bool { return strings.Contains(reply, text) })
 }
 
 // staleRecordReply is an error reply that is tolerated. XIDMPRECORD gets it if the source has expired a record

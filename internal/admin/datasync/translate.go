@@ -4,7 +4,9 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"clusternode/internal/admin/keyspec"
@@ -174,6 +176,8 @@ func (a *applier) applyToKey(name string, before [][]byte, in *commandReader) er
 		return a.hpexpireat(in)
 	case "lset":
 		return a.lset(in)
+	case "zinterstore":
+		return a.zinterstore(in)
 	case "rename", "renamenx":
 		return a.rename(in)
 	case "xadd":
@@ -218,6 +222,25 @@ func (a *applier) lset(in *commandReader) error {
 	}
 	l.number(int64(int32(index)))
 	return in.forward(l.encoder, in.left)
+}
+
+// zinterstore does not replay a product of 0 and infinity, for which servers have different results.
+func (a *applier) zinterstore(in *commandReader) error {
+	var args []string
+	for weighted := false; in.left > 0; {
+		word, err := in.word(nil)
+		if err != nil {
+			return err
+		}
+		weight, err := strconv.ParseFloat(string(word), 64)
+		if weighted && err == nil && (weight == 0 || math.IsInf(weight, 0)) {
+			return unreplayable{errors.New("its result depends on the server's version")}
+		}
+		weighted = weighted || strings.EqualFold(string(word), "weights")
+		args = append(args, string(word))
+	}
+	_, err := a.out.textCommand("zinterstore", a.key, 0, args...)
+	return err
 }
 
 func (a *applier) rename(in *commandReader) error {

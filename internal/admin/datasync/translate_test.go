@@ -134,7 +134,8 @@ func (r *recorder) translate(stream []byte, importMode bool) error {
 	target := &Target{
 		ImportMode: importMode, MaxArgument: 1 << 30, Versions: []int{14},
 		Converter: dumpconv.NewConverter(),
-		Commands:  commandTable("set,incr,lset,expire,pexpireat,xadd,xtrim,xgroup 2 2,restore,rename 1 2,eval 0 0,sunionstore 1 -1,sort 1 -1"),
+		Commands:  commandTable("set,incr,lset,expire,pexpireat,xadd,xtrim,xgroup 2 2,restore,rename 1 2," +
+			"eval 0 0,sunionstore 1 -1,sort 1 -1,zinterstore"),
 	}
 	defer target.Converter.Close()
 	if !r.old {
@@ -224,6 +225,8 @@ func TestTranslateLeavesOut(t *testing.T) {
 		{"NEWSTORE {a}1 {a}2; INCR {a}2; SUNIONSTORE {a}3 {a}1 {a}2; SUNIONSTORE {a}4 {a}2", "incr {a}2; sunionstore {a}4 {a}2", "{a}1 {a}3", "does not have it"},
 		{"SUNIONSTORE {a}1 b; COPY {a}1 {a}2 DB 3; COPY {a}4 {a}1; MOVE {a}1 2; MOVE b 2", "move b 2", "{a}1 {a}2", "several slots"},
 		{"SORT {a}1 BY nosort STORE {a}2; SORT {a}1 GET w_* STORE {a}3; SORT {a}1 STORE {a}4 STORE b", "sort {a}1 BY nosort STORE {a}2", "b {a}3", "several slots"},
+		{"ZINTERSTORE {a}1 1 {a}2 WEIGHTS 2; ZINTERSTORE {a}3 1 {a}2 WEIGHTS 0",
+			"zinterstore {a}1 1 {a}2 WEIGHTS 2", "{a}3", "version"},
 		{"MULTI; INCR a; NEWSTORE b c; INCR a; EXEC", "multi; incr a; incr a; exec", "b", "does not have it"},
 	} {
 		r := new(recorder)
