@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"clusternode/internal/admin/topology"
+	"clusternode/rdb"
 )
 
 // CheckFunctions reads the source's function libraries. It fails if the target has another one of the same name, unless
@@ -33,16 +34,19 @@ func (im *Import) CopyFunctions() (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		for _, name := range missing {
-			if _, err := n.Conn.Do("FUNCTION", "LOAD", "REPLACE", im.libraries[name]); err != nil {
-				return 0, fmt.Errorf("cannot load function library %q, which --no-functions leaves out: %w", name, err)
-			}
+		if len(missing) == 0 {
+			continue
+		}
+		// One command loads all or none, and lets a function move from one library to another.
+		payload := rdb.AppendFunctions(nil, missing, rdb.Options{Old: true})
+		if _, err := n.Conn.Do("FUNCTION", "RESTORE", string(payload), "REPLACE"); err != nil {
+			return 0, fmt.Errorf("cannot load the function libraries, which --no-functions leaves out: %w", err)
 		}
 	}
 	return len(im.libraries), nil
 }
 
-func (im *Import) missingLibraries(n *topology.Node) (missing []string, err error) {
+func (im *Import) missingLibraries(n *topology.Node) (missing [][]byte, err error) {
 	existing, err := n.Libraries()
 	if err != nil {
 		return nil, fmt.Errorf("the source has function libraries, which --no-functions leaves out: %w", err)
@@ -54,7 +58,7 @@ func (im *Import) missingLibraries(n *topology.Node) (missing []string, err erro
 			return nil, fmt.Errorf("%s has another function library named %q: add --replace to overwrite it, or "+
 				"--no-functions to leave the libraries out", n.Addr, name)
 		default:
-			missing = append(missing, name)
+			missing = append(missing, []byte(im.libraries[name]))
 		}
 	}
 	return missing, nil
