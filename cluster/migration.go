@@ -55,7 +55,7 @@ type migrator struct {
 	incoming incomingMigration
 	outgoing outgoingMigration
 	unsaved  unsavedClaim
-	returned returnedSlots
+	returned []*returnedSlots
 
 	host interface {
 		bind(s slots.Slot, n *node)

@@ -15,35 +15,39 @@ import (
 // returnedSlots are those of a provisional claim that this node has given up.
 type returnedSlots struct {
 	slots slots.Set
-	shard string        // of the source; "": there are none
+	shard string        // of the source
 	seq   uint64        // of the first record without the claim
 	again time.Duration // when the shard is told next
 }
 
 func (mg *migrator) beginReturn(source *node, set *slots.Set) {
 	if source != nil {
-		mg.returned = returnedSlots{*set, source.rec.Shard, mg.own.seq + 1, mg.now + mg.cfg.movePatience()}
+		r := &returnedSlots{*set, source.rec.Shard, mg.own.seq + 1, mg.now + mg.cfg.movePatience()}
+		mg.returned = append(mg.returned, r)
 	}
 }
 
-// tickReturned tells the source's shard once a majority knows that the claim has ended. Before that, a replica of this
-// node could be elected for the slots.
 func (mg *migrator) tickReturned() {
-	r := &mg.returned
-	if r.shard == "" || mg.now < r.again {
-		return
+	for _, r := range mg.returned {
+		if mg.now >= r.again {
+			r.again = mg.now + mg.cfg.movePatience()
+			mg.tellReturned(r)
+		}
 	}
-	r.again = mg.now + mg.cfg.movePatience()
+	over := func(r *returnedSlots) bool { return r.slots.Empty() || !mg.self.primary() }
+	mg.returned = slices.DeleteFunc(mg.returned, over)
+}
+
+// tellReturned tells the source's shard once a majority knows that the claim has ended. Before that, a replica of this
+// node could be elected for the slots.
+func (mg *migrator) tellReturned(r *returnedSlots) {
 	for s := range r.slots.All() {
 		if mg.bound[s] == mg.self || mg.self.rec.Incoming.Has(s) || mg.claimedByOther(s) {
 			r.slots.Remove(s)
 		}
 	}
-	if r.slots.Empty() || !mg.self.primary() {
-		*r = returnedSlots{}
-		return
-	}
-	if !mg.host.leased() || !mg.quorate(func(n *node) bool { return n == mg.self || n.knows >= r.seq }, nil) {
+	knows := func(n *node) bool { return n == mg.self || n.knows >= r.seq }
+	if r.slots.Empty() || !mg.self.primary() || !mg.host.leased() || !mg.quorate(knows, nil) {
 		return
 	}
 	for _, n := range mg.order {

@@ -77,7 +77,9 @@ func (mg *migrator) beginImport(from string, set *slots.Set) error {
 			return slotError(int(s), "is being imported already")
 		}
 	}
-	mg.returned.slots.Subtract(set)
+	for _, r := range mg.returned {
+		r.slots.Subtract(set)
+	}
 	mg.self.rec.Incoming.Union(set)
 	mg.doomed.Subtract(set)
 	mg.dirty.record, mg.dirty.view = true, true
@@ -315,7 +317,7 @@ func overlap(a, b *slots.Set) bool {
 
 func (mg *migrator) reset() {
 	mg.incoming, mg.outgoing, mg.unsaved = incomingMigration{}, outgoingMigration{}, unsavedClaim{}
-	mg.returned = returnedSlots{}
+	mg.returned = nil
 	r := &mg.self.rec
 	r.Incoming, r.TrialOf, r.TrialOver = slots.Set{}, "", 0
 }

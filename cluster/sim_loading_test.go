@@ -219,8 +219,9 @@ func TestSimulationSuccessorCrashesInMigration(t *testing.T) {
 		s.run(30 * time.Millisecond)
 		s.killAndRestart(from, 1)
 		elected := func(n *simNode) bool { return n.m.self.primary() }
-		s.runUntil(from.cfg.NodeTimeout, "the election", func() bool { return slices.ContainsFunc(s.nodes[3:], elected) })
-		successor := s.nodes[3+slices.IndexFunc(s.nodes[3:], elected)]
+		replicas := s.nodes[3:]
+		s.runUntil(from.cfg.NodeTimeout, "the election", func() bool { return slices.ContainsFunc(replicas, elected) })
+		successor := replicas[slices.IndexFunc(replicas, elected)]
 		s.runUpTo(30 * time.Millisecond)
 		require.False(t, successor.m.self.slots.Has(slotOfKey(0)), "the migrating slot is not decided yet")
 		s.killAndRestart(successor, 1)
