@@ -1,9 +1,13 @@
 package rdb
 
-import "clusternode/internal/encoding/lzf"
+import (
+	"strconv"
+
+	"clusternode/internal/encoding/lzf"
+)
 
 // PassString is Pass for a key of type string. It finds the errors that Value would, but needs no memory for the
-// string. It returns its length, or for an integer the bytes that it has in the file.
+// string. It returns its length.
 func (r *FileReader) PassString() (size uint64, err error) {
 	if r.err != nil {
 		return 0, r.err
@@ -24,7 +28,12 @@ func (r *Reader) measureString() (uint64, error) {
 	case !isForm:
 		return n, r.discard(n)
 	case n <= formInt32:
-		return 1 << n, r.discard(1 << n)
+		b, err := r.bytes(1 << n)
+		if err != nil {
+			return 0, err
+		}
+		var digits [11]byte
+		return uint64(len(strconv.AppendInt(digits[:0], signed(b), 10))), nil
 	case n != formLZF:
 		return 0, r.corrupt("unknown string encoding %d", n)
 	}

@@ -84,7 +84,7 @@ func (l *Link) requireMemory(checked snapshot.Checked, primaryUses int64) error 
 	if l.ks.Compression().Active() { // how well the old data compresses says nothing about the new
 		needed = min(needed, primaryUses)
 	}
-	needed += loadReserve(needed)
+	needed += loadReserve(min(needed, checked.PlainBytes))
 	if needed <= l.memoryForData() {
 		return nil
 	}

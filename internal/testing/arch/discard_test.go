@@ -21,6 +21,7 @@ var needNoVerdict = map[string]string{
 	"internal/command/core.flushPart":   "the same during an import",
 	"server.reloadAOF":                  "DEBUG LOADAOF",
 	"internal/snapshot.Reload":          "DEBUG RELOAD",
+	"internal/snapshot.clear":           "the keys of a trial are fillers",
 	"server.loadDump":                   "the keyspace is empty at the start",
 	"server.LoadRDB":                    "the keyspace is empty at the start",
 }
