@@ -49,6 +49,21 @@ func (s subscription) deniedTo(account *acl.Account) bool {
 	return u != nil && (u.Deleted() || !u.MayListen(s.name, s.kind.IsPattern()))
 }
 
+// forgetEndedSubscriptions is called after an unsubscription. The current user makes any new one of the same name.
+func (c *conn) forgetEndedSubscriptions() {
+	m := c.member.Load()
+	if m == nil || len(m.madeBy) == 0 {
+		return
+	}
+	madeBy := map[subscription]*acl.Account{}
+	for s := range m.all {
+		if maker := m.madeBy[s]; maker != nil {
+			madeBy[s] = maker
+		}
+	}
+	c.member.Store(&subscriptions{m.hubMember, madeBy})
+}
+
 // keepSubscribers records who made the subscriptions of a connection that is about to become the user next.
 func (c *conn) keepSubscribers(next *acl.Account) {
 	m, current := c.member.Load(), c.scope.account.Load()

@@ -86,6 +86,16 @@ func TestACLOpenConnections(t *testing.T) {
 			require.True(t, switched.closed(), "a subscription ends with the permission of the user who made it")
 		}
 
+		renewed := n.login("s", "+@all &*")
+		renewed.do("HELLO", "3")
+		renewed.do("SUBSCRIBE", "secret")
+		renewed.do("AUTH", "default", "any")
+		renewed.do("UNSUBSCRIBE", "secret")
+		renewed.do("SUBSCRIBE", "secret")
+		admin.do("ACL", "DELUSER", "s")
+		require.Equal(t, "+PONG", renewed.do("PING"))
+		renewed.do("UNSUBSCRIBE", "secret")
+
 		victim := n.login("v", "")
 		require.Equal(t, ":1", admin.do("CLIENT", "KILL", "USER", "v"))
 		require.True(t, victim.closed())

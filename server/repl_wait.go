@@ -85,7 +85,10 @@ func (s *Server) handleWaitAOF(x *core.Ctx) {
 func (s *Server) waitForAcks(x *core.Ctx, call *servercmd.WaitFor, w *primary.AckWait) {
 	w.Offset = connOf(x).wrote
 	w.Want = int(min(call.Replicas, math.MaxInt32))
-	if s.repl.primary.Satisfied(w) || !x.CanWait() || s.isSpare() && !w.Local {
+	if !s.repl.primary.Satisfied(w) && s.isSpare() {
+		w.Want = 0
+	}
+	if s.repl.primary.Satisfied(w) || !x.CanWait() {
 		s.repl.primary.WriteAcks(x.W, w)
 		return
 	}

@@ -45,6 +45,7 @@ func unsubscribeHandler(k pubsub.Kind, event string) core.Handler {
 		}
 		begin := len(x.W.Buf)
 		w.s.hub.Unsubscribe(&c.subs, x, k, event)
+		c.forgetEndedSubscriptions()
 		w.keepConfirmations(c, begin)
 	}
 }
