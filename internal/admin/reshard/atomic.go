@@ -62,7 +62,8 @@ func (m *Mover) migrateAtomically(from, to *topology.Node, group []slots.Slot) e
 	command = append(command, "NODE", to.ID)
 	for try := 1; ; try++ {
 		err := m.retryUntilTargetIsSynchronous(to, func() error {
-			return m.retryUntilStandbysReplicate(func() error { return m.startAndWait(export{from, to.ID, group[0]}, command) })
+			own := export{from, to.ID, group[0]}
+			return m.retryUntilStandbysReplicate(func() error { return m.startAndWait(own, command) })
 		})
 		var failed abortedError
 		switch {
@@ -163,7 +164,7 @@ func (m *Mover) startAndWait(e export, migrateSlots []string) error {
 	if err := e.from.Conn.Ensure(migrateSlots, e.hasStarted); err != nil {
 		return err
 	}
-	for cancelled := false; ; time.Sleep(pollInterval) {
+	for cancelled, told := false, false; ; time.Sleep(pollInterval) {
 		status, err := e.status()
 		switch {
 		case err != nil:
@@ -172,6 +173,10 @@ func (m *Mover) startAndWait(e export, migrateSlots []string) error {
 			return nil
 		case hasEnded(status.state):
 			return abortedError{status.message}
+		}
+		if m.Access.Ctx.Err() != nil && status.othersRun && !told {
+			told = true
+			m.Note("Waiting for this batch, because a cancellation would also end another one from %s", e.from.Addr)
 		}
 		if m.Access.Ctx.Err() != nil && !cancelled && !status.othersRun { // the command cancels all exports
 			cancelled = true
