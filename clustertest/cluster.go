@@ -183,7 +183,8 @@ func (c *Cluster) MoveSlots(from, to *Node, slots int) {
 	var out bytes.Buffer
 	environment := map[string]string{"REDISCLI_AUTH": c.c.DefaultPassword()}
 	status := cli.Run(context.Background(), []string{"reshard", from.Addr(), "--from", from.Addr(), "--to", to.Addr(), "--slots", strconv.Itoa(slots), "--yes"},
-		cli.Streams{In: strings.NewReader(""), Out: &out, Err: &out, Getenv: func(name string) string { return environment[name] }})
+		cli.Streams{In: strings.NewReader(""), Out: &out, Err: &out,
+			Getenv: func(name string) string { return environment[name] }})
 	if status != 0 {
 		c.t.Fatalf("moving %d slots from %s to %s:\n%s", slots, from.Addr(), to.Addr(), out.String())
 	}

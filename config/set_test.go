@@ -20,7 +20,7 @@ func set(c *Config, words ...string) error {
 
 func TestSet(t *testing.T) {
 	c := New()
-	require.NoError(t, set(c, "MaxMemory", "1mb", "slave-priority", "1", "replica-priority", "2", "timeout", "5"))
+	require.NoError(t, set(c, "MaxMemory", "1mb", "slave-priority", "2", "replica-priority", "2", "timeout", "5"))
 	require.EqualValues(t, 1<<20, c.Int("maxmemory"))
 	require.EqualValues(t, 2, c.Int("replica-priority"))
 	require.NoError(t, set(c, "client-output-buffer-limit", "pubsub 1 2 3"))

@@ -271,7 +271,8 @@ func (h handshake) understand(o *HandshakeOptions, line string) (Answer, error) 
 		return h.continues(o, line)
 	case o.Failover:
 		return Answer{}, h.fail("The failover target refused PSYNC (reply: %s)", line)
-	case strings.HasPrefix(line, "-NOMASTERLINK"), strings.HasPrefix(line, "-LOADING"), strings.HasPrefix(line, "-BUSY"):
+	case strings.HasPrefix(line, "-NOMASTERLINK"), strings.HasPrefix(line, "-LOADING"),
+		strings.HasPrefix(line, "-BUSY"):
 		h.log(notice("Master is currently unable to PSYNC but should be in the future: %s", line))
 		return Answer{Kind: AnswerLater, Text: line}, nil
 	case strings.HasPrefix(line, "-ERR"):

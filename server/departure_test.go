@@ -12,7 +12,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"clusternode/internal/admin/client"
 	"clusternode/internal/testing/poll"
 	"clusternode/internal/testing/testrun"
 	"clusternode/internal/testing/testserver"
@@ -122,9 +121,9 @@ func TestRedirectingNodeNoticesThatItIsNeeded(t *testing.T) {
 		replica.s.awaitNeed(t.Context(), view)
 		close(needed)
 	}()
-	accepted := func() string { return primary.do("INFO", "stats") }
-	before := client.InfoNumber(accepted(), "total_connections_received")
-	poll.Until(t, func() bool { return client.InfoNumber(accepted(), "total_connections_received") >= before+2 })
+	accepted := func() float64 { return infoNumber(t, primary.infoText("stats"), "total_connections_received") }
+	before := accepted()
+	poll.Until(t, func() bool { return accepted() >= before+3 })
 	require.False(t, ended(needed))
 	primary.s.Close()
 	poll.Until(t, func() bool { return ended(needed) })
@@ -312,7 +311,8 @@ func TestClusterNeedsAStoppingNode(t *testing.T) {
 				require.NoError(t, testserver.Replicate(replica, nodes[0]))
 			}
 			s := nodes[1].s
-			needed := func() bool { return clusterNeedsNode(s.bus.node.View(), s.cfg, func(string) bool { return true }) }
+			up := func(string) bool { return true }
+			needed := func() bool { return clusterNeedsNode(s.bus.node.View(), s.cfg, up) }
 			if name == "a majority" {
 				poll.Equal(t, "on", func() string { return s.bus.node.View().Voters().State })
 			}

@@ -220,8 +220,8 @@ func TestInfoBlocked(t *testing.T) {
 	})
 }
 
-// TestInfoCountsFailedLogins: by AUTH and by HELLO; CONFIG RESETSTAT does not
-// forget them.
+// TestInfoCountsFailedLogins: by AUTH and by HELLO; CONFIG RESETSTAT
+// forgets them.
 func TestInfoCountsFailedLogins(t *testing.T) {
 	c := startNode(t, false, "--requirepass", "secret").dial()
 	c.do("AUTH", "wrong")
@@ -230,7 +230,7 @@ func TestInfoCountsFailedLogins(t *testing.T) {
 	require.Equal(t, "+OK", c.do("AUTH", "secret"))
 	require.Equal(t, 3.0, infoNumber(t, c.infoText("stats"), "acl_access_denied_auth"))
 	c.do("CONFIG", "RESETSTAT")
-	require.Equal(t, 3.0, infoNumber(t, c.infoText("stats"), "acl_access_denied_auth"), "as in Redis")
+	require.Zero(t, infoNumber(t, c.infoText("stats"), "acl_access_denied_auth"), "as in Valkey 9.2")
 }
 
 // TestInfoPeak: a peak between two looks is seen.

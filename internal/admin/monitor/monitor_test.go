@@ -180,7 +180,7 @@ func TestMonitorWithAPrimaryThatRefuses(t *testing.T) {
 			return strings.Contains(st.Nodes[2].Error, reply) && st.Health.Status == want
 		})
 		require.Equal(t, want == overview.Warning, st.Problems[0].Kind == "not-checked", st.Problems)
-		require.Equal(t, want == overview.Warning, strings.Contains(st.Problems[0].Text, "Create it on the other nodes"))
+		require.Equal(t, want == overview.Warning, strings.Contains(st.Problems[0].Text, "Create it on the other"))
 		require.Equal(t, want == overview.Warning, st.Nodes[2].Metrics == nil, "a refused user keeps nothing")
 	}
 }

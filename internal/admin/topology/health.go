@@ -49,8 +49,9 @@ func (s *Access) Diagnose(v *View) (problems, warnings []Problem) {
 	problems, warnings = v.Diagnose(false, &doubts)
 	before := ""
 	for began := time.Now(); time.Since(began) < momentaryFor && s.Ctx.Err() == nil; {
-		mayPass := slices.ContainsFunc(problems, func(p Problem) bool { return Momentary(p.Kind) }) ||
-			time.Since(began) < settlingFor && slices.ContainsFunc(warnings, func(p Problem) bool { return Settling(p.Kind) })
+		momentary := slices.ContainsFunc(problems, func(p Problem) bool { return Momentary(p.Kind) })
+		settling := slices.ContainsFunc(warnings, func(p Problem) bool { return Settling(p.Kind) })
+		mayPass := momentary || settling && time.Since(began) < settlingFor
 		if len(v.Nodes) == 1 || len(v.LostPrimaries()) > 0 || !mayPass {
 			break
 		}

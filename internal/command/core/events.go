@@ -107,7 +107,7 @@ func (c *Ctx) Signal(k *Key) {
 	}
 }
 
-// ChangedMetadata is Changed for n changes that give a blocked client nothing to read, such as those of a consumer group.
+// ChangedMetadata is Changed for n changes that give a blocked client nothing to read, as those of a consumer group do.
 func (c *Ctx) ChangedMetadata(k *Key, n int) {
 	if n == 0 {
 		return

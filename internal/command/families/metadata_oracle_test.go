@@ -158,7 +158,6 @@ var infoDifferences = map[string]string{
 
 var docDifferences = map[string]string{
 	"8 set":            "options of 8.8",
-	"8 zincrby":        "its increment is a double, as in Valkey 9.1",
 	"8 bitop":          "options of 8.8",
 	"8 zunion":         "options of 8.8",
 	"8 zinter":         "options of 8.8",

@@ -113,5 +113,5 @@ func (p *pair) both(args ...string) bool {
 	return same
 }
 
-// swapsEnds matches the queries for which the module of Redis 8.8 confuses first and last. Redis 8.10 has corrected that.
+// swapsEnds matches the queries for which the module of Redis 8.8 swaps first and last. Redis 8.10 does not.
 var swapsEnds = regexp.MustCompile(`(?i)^TS\.M?REVRANGE .* AGGREGATION \S*(first|last)`)

@@ -3,6 +3,7 @@
 package clients
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -25,7 +26,7 @@ func startMixedCluster(t *testing.T) []*testserver.Server {
 	}
 	east, witness, west := start(5, "east"), start(1, "east", "--cluster-witness", "yes"), start(3, "west")
 	masters := []*testserver.Server{east[0], east[1], east[4], witness[0], west[2]}
-	require.NoError(t, testserver.Form(testserver.Shards(2), append(masters[:5:5], east[2], east[3], west[0], west[1])...))
+	require.NoError(t, testserver.Form(testserver.Shards(2), slices.Concat(masters, east[2:4], west[:2])...))
 	for shard := range 2 {
 		require.NoError(t, testserver.Replicate(east[2+shard], east[shard]))
 		require.NoError(t, testserver.Replicate(west[shard], east[shard]))

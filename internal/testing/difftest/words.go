@@ -74,7 +74,8 @@ var (
 	longerKey = strings.Repeat("{t}", 100)
 	plainKeys = []string{"a", "b", "c", "{t}1", "{t}2", "{t}3", "", "d{t}", "\x00\xff\r\n", longKey, longerKey}
 	// optionWords serve as keys, fields and values too, which a parser must not take for options.
-	optionWords = []string{"store", "by", "get", "limit", "alpha", "nx", "xx", "ex", "keepttl", "count", "match", "fields",
+	optionWords = []string{"store", "by", "get", "limit", "alpha", "nx", "xx", "ex", "keepttl", "count", "match",
+		"fields",
 		"streams", "weights", "withscores", "replace", "left", "maxlen"}
 	// Slots 3300 (b), 5061 (bar) and 7365 (c) are below 8192, the others above.
 	bothHalvesKey = []string{"b", "{b}1", "{b}2", "c", "{c}1", "bar", "a", "{t}1", "{t}2", "foo"}

@@ -45,7 +45,7 @@ export function showHealth({state, shards, known}) {
   const replying = state.nodes.filter(node => node.state === 'ok');
   render(byId('totals'),
     state.nodes.length > 0 && total('Nodes replying', integer(replying.length), integer(state.nodes.length)),
-    known ? total('Slots covered', integer(state.health.covered_slots), integer(slotCount)) : total('Slots covered', 'Unknown'),
+    total('Slots covered', known ? integer(state.health.covered_slots) : missing, integer(slotCount)),
     state.voters.state !== 'off' && total('Voters reachable', integer(state.voters.reachable), integer(state.voters.ids.length)),
     Boolean(state.regions?.active) && total('Active region', activeRegion(state.regions)),
     Boolean(state.regions) && standbyLag(state.regions),

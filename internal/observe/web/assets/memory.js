@@ -68,7 +68,8 @@ function draw() {
   render(byId('memory-status'), status());
   render(byId('memory-notes'), (result?.notes ?? []).map(note => h('li', {key: note}, note)));
   render(byId('memory'), rows.length > 0 && table(columns, h('tbody', null, rows)));
-  const keys = (result?.largest_keys ?? []).map(key => h('tr', {key: `${key.tenant} ${key.db} ${key.name}`}, cells(keyColumns, key)));
+  const keys = (result?.largest_keys ?? [])
+    .map(key => h('tr', {key: `${key.tenant} ${key.db} ${key.name}`}, cells(keyColumns, key)));
   render(byId('memory-keys'), keys.length > 0 && table(keyColumns, h('tbody', null, keys)));
 }
 

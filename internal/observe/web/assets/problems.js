@@ -40,7 +40,8 @@ function draw() {
   // The text is no part of the key, because it can contain numbers that change.
   render(byId('problems'), pages.select(problems).map(problem => h('li', {key: `${problem.kind} ${problem.commands}`},
     problem.warning ? badge('warning', 'Warning') : badge('bad', 'Problem'),
-    h('div', null, (problem.steps ?? [problem]).map(step => [h('p', null, step.text), step.commands.map(commandLine)])))));
+    h('div', null, (problem.steps ?? [problem])
+      .map(step => [h('p', null, step.text), step.commands.map(commandLine)])))));
 }
 
 export function showProblems({state}) {

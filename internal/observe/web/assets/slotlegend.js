@@ -40,7 +40,9 @@ export function legend(cluster, heat) {
     h('ul', {class: 'legend', 'aria-label': 'Legend'},
       heat ? heatItems(heat) : ownerItems(owners),
       cluster.state.migrations.length > 0 && item('stripes', 'Migrating'),
-      unserved > 0 && (cluster.known ? item('cross', 'Not served', count(unserved, 'slot')) : item('dots', 'Owner unknown'))),
+      unserved > 0 && (cluster.known
+        ? item('cross', 'Not served', count(unserved, 'slot'))
+        : item('dots', 'Owner unknown'))),
     heat && heatHints(heat),
   ];
 }

@@ -28,7 +28,8 @@ function describeSlot(slot) {
   const migration = cluster.migrationOf(slot);
   const value = heat?.values[slot];
   return [
-    primary ? `owned by ${cluster.nameOf(primary.id)}${downNote(primary)}` : cluster.known ? 'no owner' : 'owner unknown',
+    primary ? `owned by ${cluster.nameOf(primary.id)}${downNote(primary)}`
+      : cluster.known ? 'no owner' : 'owner unknown',
     migration && `migrating to ${cluster.nameOf(migration.target)}`,
     value >= 0 && (heat.estimated ? 'about ' : '') + heat.format(value),
   ].filter(Boolean).join(' · ');
