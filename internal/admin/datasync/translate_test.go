@@ -134,7 +134,7 @@ func (r *recorder) translate(stream []byte, importMode bool) error {
 	target := &Target{
 		ImportMode: importMode, MaxArgument: 1 << 30, Versions: []int{14},
 		Converter: dumpconv.NewConverter(),
-		Commands:  commandTable("set,incr,lset,expire,pexpireat,xadd,xtrim,xgroup 2 2,restore,rename 1 2," +
+		Commands: commandTable("set,incr,lset,expire,pexpireat,xadd,xtrim,xgroup 2 2,restore,rename 1 2," +
 			"eval 0 0,sunionstore 1 -1,sort 1 -1,zinterstore"),
 	}
 	defer target.Converter.Close()
