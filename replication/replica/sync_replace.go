@@ -72,6 +72,9 @@ func (f *follower) replaceThroughDisk(
 		return err
 	}
 	defer f.keepAwake(wire)()
+	if f.room.checksumOnly { // a collection has counted only with its size in the file
+		checked.PlainBytes = max(checked.PlainBytes, primaryUses-checked.IndexBytes)
+	}
 	if err := l.requireMemory(checked, primaryUses); err != nil {
 		return err
 	}

@@ -118,8 +118,11 @@ const (
 	reserveDivisor = 20
 	// Loaded data takes up to 1/overheadDivisor more than its used_memory.
 	overheadDivisor = 8
-	// guardEvery is how many bytes of a snapshot are read between two looks at the available memory.
-	guardEvery = 1 << 20
+	// guardEvery is the most bytes of a snapshot that are read between two looks at the available memory, and
+	// guardLeast the fewest. In between, it assumes that a byte may grow to maxExpansion bytes, as with LZF.
+	guardEvery   = 1 << 20
+	guardLeast   = 16 << 10
+	maxExpansion = 100
 )
 
 func spareMemory() int64 { return osproc.AvailableMemory() - osproc.SystemMemory()/reserveDivisor }
@@ -138,6 +141,7 @@ type memoryGuard struct {
 	r       io.Reader
 	spare   func() int64
 	unseen  int // bytes since the last call of spare
+	allowed int // how many of those fit for certain, beyond guardLeast
 	tripped bool
 }
 
@@ -148,7 +152,7 @@ func (l *Link) newMemoryGuard(r io.Reader) *memoryGuard {
 // newLastGuard is for the load of a synchronous replica without data. It trips only when a kill is near.
 func (l *Link) newLastGuard(r io.Reader) *memoryGuard {
 	if !l.node.Synchronous() {
-		return &memoryGuard{r: r, spare: func() int64 { return 0 }}
+		return &memoryGuard{r: r, spare: func() int64 { return math.MaxInt64 }}
 	}
 	reserve := min(osproc.SystemMemory()/reserveDivisor, 64<<20)
 	return &memoryGuard{r: r, spare: func() int64 { return l.availableMemory() - reserve }}
@@ -163,14 +167,16 @@ func (g *memoryGuard) explain(err error) error {
 }
 
 func (g *memoryGuard) Read(b []byte) (int, error) {
-	if g.unseen >= guardEvery {
+	if g.unseen >= guardLeast+g.allowed {
+		spare := g.spare()
 		g.unseen = 0
-		g.tripped = g.tripped || g.spare() < 0
+		g.allowed = int(min(max(spare/maxExpansion, 0), guardEvery-guardLeast))
+		g.tripped = g.tripped || spare < 0
 	}
 	if g.tripped {
 		return 0, errNoMemory
 	}
-	n, err := g.r.Read(b[:min(len(b), guardEvery)])
+	n, err := g.r.Read(b[:min(len(b), guardLeast+g.allowed)])
 	g.unseen += n
 	return n, err
 }

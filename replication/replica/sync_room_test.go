@@ -160,3 +160,13 @@ func TestBusyAOFIsNoLackOfRoom(t *testing.T) {
 	require.False(t, health.NoRoom)
 	require.Contains(t, health.Failure, "cannot begin a new base now")
 }
+
+func TestMemoryGuardAllowsForCompressedInput(t *testing.T) {
+	const memory, expansion = 10 << 20, 80
+	var loaded bytes.Buffer
+	g := &memoryGuard{r: bytes.NewReader(make([]byte, guardEvery))}
+	g.spare = func() int64 { return int64(memory - expansion*loaded.Len()) }
+	_, err := io.Copy(&loaded, g)
+	require.ErrorIs(t, err, errNoMemory)
+	require.Less(t, expansion*loaded.Len(), memory+3<<20)
+}
