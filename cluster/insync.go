@@ -385,7 +385,9 @@ func (is *inSyncSet) probeVoters() {
 // confirmSet ends the wait for a version that a majority of the voters has saved, in answers that would give a lease.
 func (is *inSyncSet) confirmSet() {
 	s := &is.self.rec.sync
-	if !s.pending || !is.self.primary() || is.host.recovering() || is.own.seq < is.seq || is.saving.failing || s.on() && !s.members.has(is.incarnation()) {
+	unsaved := is.saving.failing && len(is.order) > 1 // without other nodes, no election depends on the file
+	if !s.pending || !is.self.primary() || is.host.recovering() || is.own.seq < is.seq || unsaved ||
+		s.on() && !s.members.has(is.incarnation()) {
 		return
 	}
 	// After a promotion, the new replication ID must be on the disk first. Restart recovery would otherwise compare

@@ -33,6 +33,9 @@ func TestStartWithoutRoomOnDisk(t *testing.T) {
 				require.Equal(t, "+OK", client.do("CLUSTER", "ADDSLOTSRANGE", "0", "16383"))
 			}
 			poll.Equal(t, "+OK", func() string { return client.do("SET", "k", "old") }, "a write")
+			if c.cluster == "yes" {
+				poll.Contains(t, "cluster_durability:sync", func() string { return client.do("INFO", "replication") })
+			}
 			require.Equal(t, "+OK", client.do("SAVE"))
 			n.s.Close()
 
