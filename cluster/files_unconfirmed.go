@@ -18,8 +18,8 @@ type unconfirmedLoss struct {
 	slots slots.Set
 	open  bool          // slots may have members
 	since time.Duration // when the records of all primaries were known; 0: they are not
-	// accepted says that an operator has chosen to continue with this node's old data.
-	accepted bool
+	// accepted has those slots with whose old keys an operator has chosen to continue.
+	accepted slots.Set
 }
 
 // loseKeysIfClaimed is loseKeys for slots of which only the saved table says that other nodes own them.
@@ -39,12 +39,16 @@ func (m *Machine) confirmLosses() {
 		return
 	}
 	var claimed slots.Set
+	undecided := false
 	for s := range u.slots.All() {
+		claims := func(n *node) bool { return n != m.self && n.raw != nil && n.claims(s) }
 		switch {
 		case !m.doomed.Has(s): // it has come back
 			u.slots.Remove(s)
-		case slices.ContainsFunc(m.order, func(n *node) bool { return n != m.self && n.raw != nil && n.claims(s) }):
+		case slices.ContainsFunc(m.order, func(n *node) bool { return claims(n) && !n.claimsProvisionally(s) }):
 			claimed.Add(s)
+		case slices.ContainsFunc(m.order, claims): // that node may still give up
+			undecided = true
 		}
 	}
 	if u.slots.Subtract(&claimed); !claimed.Empty() {
@@ -53,25 +57,36 @@ func (m *Machine) confirmLosses() {
 	switch {
 	case u.slots.Empty():
 		*u = unconfirmedLoss{}
-	case slices.ContainsFunc(m.order, func(n *node) bool { return n != m.self && n.raw == nil && n.primary() }):
+	case undecided, slices.ContainsFunc(m.order, func(n *node) bool { return n != m.self && n.raw == nil && n.primary() }):
 		u.since = 0
 	case u.since == 0:
 		u.since = m.now
 	case m.now-u.since < unclaimedPatience:
-	case u.accepted && m.self.primary() && m.canBump() == nil:
-		m.claimUnclaimed(&u.slots)
-		*u = unconfirmedLoss{}
 	default:
-		m.keepUnclaimed(&u.slots)
+		if m.self.primary() && m.canBump() == nil {
+			m.claimAccepted(u)
+		}
+		if !u.slots.Empty() {
+			m.keepUnclaimed(&u.slots)
+		}
 		*u = unconfirmedLoss{}
 	}
 }
 
-// claimUnclaimed serves the keys of slots that have migrated to a node whose directory is older than the migration.
-func (m *Machine) claimUnclaimed(set *slots.Set) {
-	for s := range set.All() {
-		m.bind(s, m.self)
+// claimAccepted serves the keys of slots that have migrated to a node whose directory is older than the migration. It
+// removes those slots from u.
+func (m *Machine) claimAccepted(u *unconfirmedLoss) {
+	var set slots.Set
+	for s := range u.slots.All() {
+		if u.accepted.Has(s) {
+			set.Add(s)
+			m.bind(s, m.self)
+		}
 	}
+	if set.Empty() {
+		return
+	}
+	u.slots.Subtract(&set)
 	m.bumpEpoch()
 	m.slotsChanged(true)
 	m.logf(LogWarning, "No node claims the slots %.200s. After CLUSTER ACCEPTROLLBACK, this node serves its old "+

@@ -42,7 +42,7 @@ func (mg *migrator) tickReturned() {
 // node could be elected for the slots.
 func (mg *migrator) tellReturned(r *returnedSlots) {
 	for s := range r.slots.All() {
-		if mg.bound[s] == mg.self || mg.self.rec.Incoming.Has(s) || mg.claimedByOther(s) {
+		if mg.bound[s] == mg.self || mg.self.rec.Incoming.Has(s) || mg.claimedByOther(s, mg.replacedInShard) {
 			r.slots.Remove(s)
 		}
 	}
@@ -50,15 +50,31 @@ func (mg *migrator) tellReturned(r *returnedSlots) {
 	if r.slots.Empty() || !mg.self.primary() || !mg.host.leased() || !mg.quorate(knows, nil) {
 		return
 	}
+	var latest *node // a former primary of that shard may not have the keys any more
 	for _, n := range mg.order {
-		if n.primary() && n.rec.Shard == r.shard {
-			mg.tellMove(n.id, moveMessage{step: moveReturned, slots: r.slots})
+		if n.primary() && n.rec.Shard == r.shard && (latest == nil || electedAt(n) > electedAt(latest)) {
+			latest = n
 		}
+	}
+	if latest != nil {
+		mg.tellMove(latest.id, moveMessage{step: moveReturned, slots: r.slots})
 	}
 }
 
-func (mg *migrator) claimedByOther(s slots.Slot) bool {
-	return slices.ContainsFunc(mg.order, func(n *node) bool { return n != mg.self && n.primary() && n.claims(s) })
+func electedAt(n *node) uint64 { return n.rec.fence.replacedAt }
+
+// replacedInShard reports whether another primary of a node's shard was elected after that node's claims.
+func (mg *migrator) replacedInShard(n *node) bool {
+	return slices.ContainsFunc(mg.order, func(o *node) bool {
+		return o != n && o.primary() && o.rec.Shard == n.rec.Shard && electedAt(o) > n.epoch()
+	})
+}
+
+// claimedByOther reports whether another primary claims a slot, apart from those whose claims are outdated.
+func (mg *migrator) claimedByOther(s slots.Slot, outdated func(*node) bool) bool {
+	return slices.ContainsFunc(mg.order, func(n *node) bool {
+		return n != mg.self && n.primary() && n.claims(s) && !outdated(n)
+	})
 }
 
 // takeReturned claims the slots that a target has given up, if no node does and this one still has their keys.
@@ -67,12 +83,14 @@ func (m *Machine) takeReturned(target *node, set *slots.Set) {
 	if !serves || target.rec.region.Claims != m.self.rec.region.Claims {
 		return
 	}
+	// A replaced source that still runs takes the slots back by itself, or gives up its claim.
+	gone := func(n *node) bool { return n.fail && m.migration.replacedInShard(n) }
 	var back slots.Set
 	for s := range set.All() {
 		owner := m.bound[s]
 		orphaned := owner == nil || owner == target || owner != m.self && owner.rec.Shard == m.self.rec.Shard
 		deleting := m.doomed.Has(s) && !m.loss.unconfirmed.slots.Has(s)
-		if orphaned && !deleting && !m.migration.claimedByOther(s) {
+		if orphaned && !deleting && !m.migration.claimedByOther(s, gone) {
 			back.Add(s)
 			m.bind(s, m.self)
 		}

@@ -232,7 +232,9 @@ func (m *Machine) endRollback(next rollbackState) {
 	if m.self.primary() && !moved.Empty() {
 		m.files.directory.oldKeys = true
 		m.loseKeysIfClaimed(&moved)
-		m.loss.unconfirmed.accepted = next == rollbackAccepted
+		if next == rollbackAccepted {
+			m.loss.unconfirmed.accepted = moved
+		}
 	}
 }
 
