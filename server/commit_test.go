@@ -223,7 +223,9 @@ func TestSpareHasNoSingleCopy(t *testing.T) {
 	spare.start(t)
 	info := func() string { return spare.do("INFO", "replication") }
 	poll.Contains(t, "in_sync_single_copy:0", info, "no slots")
+	require.NotContains(t, spare.do("INFO", "health"), "single_copy")
 	require.Equal(t, "+OK", spare.do("CLUSTER", "ADDSLOTS", "0"))
+	poll.Contains(t, "single_copy", func() string { return spare.do("INFO", "health") })
 	poll.Contains(t, "in_sync_single_copy:1", info, "a slot")
 }
 

@@ -33,7 +33,9 @@ func (b *Member) Health(f *health.Facts, digests func() map[string]string) *heal
 	if stale := b.staleSeeds.Load(); stale != nil {
 		f.Autopilot.StaleSeeds = *stale
 	}
-	f.Spare = a.State != "off" && !f.Replica && !slices.ContainsFunc(f.Layout.Members, func(m health.Member) bool { return m.ID == v.MyID() && m.OwnsSlots })
+	ownsSlots := func(m health.Member) bool { return m.ID == v.MyID() && m.OwnsSlots }
+	f.Slotless = !f.Replica && !slices.ContainsFunc(f.Layout.Members, ownsSlots)
+	f.Spare = a.State != "off" && f.Slotless
 	f.NoFailover = b.cfg.Bool("cluster-replica-no-failover")
 	if err := b.node.SaveError(); err != nil {
 		f.NodesConfError = err.Error()

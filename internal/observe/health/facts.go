@@ -51,6 +51,7 @@ type Facts struct {
 	Voters               int  // the fixed voters, or else the primaries with slots; 0 outside a cluster
 	FixedVoters          bool
 	Witness              bool
+	Slotless             bool // a cluster primary without slots
 	Spare                bool // a primary to which the autopilot has given no slots
 	Autopilot            Autopilot
 	Shared               Shared

@@ -173,7 +173,7 @@ func (f *Facts) judgePrimary(l *findings) {
 	switch {
 	case f.WaitsFor != "":
 		l.add(Durability, "", "has synchronous replication, which is waiting for %s.", f.WaitsFor)
-	case f.Synchronous && f.InSyncReplicas == 0:
+	case f.Synchronous && f.InSyncReplicas == 0 && !f.Slotless:
 		l.add(SingleCopy, "", "has no in-sync replica. Its acknowledged writes have one copy, and it cannot fail over. Restart its replica, or add one.")
 	}
 	var late []string
