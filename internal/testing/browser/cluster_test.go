@@ -66,7 +66,7 @@ func TestFailoverAndReshard(t *testing.T) {
 
 	p := open(t, serveDashboard(t, first))
 	p.see("#totals", "4 / 4", "16,384 / 16,384")
-	p.see(heirRow, heir.Addr, "Replica", "Link up", "lag 0 B")
+	p.see(heirRow, heir.Addr, "Replica", "In sync", "lag 0 B")
 	p.fill("#key", "foo")
 	p.see("#key-result", "slot 12182", "owned by "+victim.Addr)
 	p.see(victimRow, "Primary", "owns the key")

@@ -66,9 +66,13 @@ func TestStepsAndTouch(t *testing.T) {
 	require.NoError(t, err)
 	at := value[[]float64](p, "($('#map').scrollIntoView(), (r => [r.left + r.width * 10.5 / 256, "+
 		"r.top + r.height * 33.5 / 64])($('#map').getBoundingClientRect()))")
-	_, err = chromedp.Call(p.ctx, input.SynthesizeTapGesture,
-		input.SynthesizeTapGestureParams{X: at[0], Y: at[1], GestureSourceType: input.GestureSourceTypeTouch})
-	require.NoError(t, err)
+	for _, touch := range []input.DispatchTouchEventParams{
+		{Type: input.DispatchTouchEventTypeTouchStart, TouchPoints: []*input.TouchPoint{{X: at[0], Y: at[1]}}},
+		{Type: input.DispatchTouchEventTypeTouchEnd, TouchPoints: []*input.TouchPoint{}},
+	} {
+		_, err = chromedp.Call(p.ctx, input.DispatchTouchEvent, touch)
+		require.NoError(t, err)
+	}
 	p.await("document.activeElement === $('#map')")
 	p.see("#map-readout", "Slot 8458")
 }

@@ -31,6 +31,12 @@ func startMixedCluster(t *testing.T) []*testserver.Server {
 		require.NoError(t, testserver.Replicate(east[2+shard], east[shard]))
 		require.NoError(t, testserver.Replicate(west[shard], east[shard]))
 	}
+	for _, n := range slices.Concat(east, witness, west) {
+		poll.Contains(t, "cluster_region_state:on", func() string {
+			info, _ := n.Do("INFO", "cluster") // an error has no such field
+			return info.Str
+		})
+	}
 	return masters
 }
 
