@@ -22,7 +22,7 @@ func startMixedCluster(t *testing.T) []*testserver.Server {
 		return testserver.StartNodes(t, ours(t), count, append(more, "--cluster-region", region,
 			"--cluster-active-region", "east", "--cluster-voters", "3", "--cluster-databases", "2",
 			"--cluster-pinned-from", "1", "--cluster-secret", strings.Repeat("ab", 16),
-			"--cluster-node-timeout", "15000", "--repl-diskless-sync-delay", "0")...)
+			"--cluster-node-timeout", "15000", "--repl-diskless-sync-delay", "0", "--appendonly", "yes")...)
 	}
 	east, witness, west := start(5, "east"), start(1, "east", "--cluster-witness", "yes"), start(3, "west")
 	masters := []*testserver.Server{east[0], east[1], east[4], witness[0], west[2]}
