@@ -40,14 +40,18 @@ func (m *Machine) confirmLosses() {
 	}
 	var claimed slots.Set
 	undecided := false
+	// A predecessor of this node may claim slots that it had released, and that may come back: see takeReturned.
+	final := func(n *node, s slots.Slot) bool {
+		return !n.claimsProvisionally(s) && !(n.rec.Shard == m.self.rec.Shard && m.migration.replacedInShard(n))
+	}
 	for s := range u.slots.All() {
 		claims := func(n *node) bool { return n != m.self && n.raw != nil && n.claims(s) }
 		switch {
 		case !m.doomed.Has(s): // it has come back
 			u.slots.Remove(s)
-		case slices.ContainsFunc(m.order, func(n *node) bool { return claims(n) && !n.claimsProvisionally(s) }):
+		case slices.ContainsFunc(m.order, func(n *node) bool { return claims(n) && final(n, s) }):
 			claimed.Add(s)
-		case slices.ContainsFunc(m.order, claims): // that node may still give up
+		case slices.ContainsFunc(m.order, claims):
 			undecided = true
 		}
 	}

@@ -260,3 +260,20 @@ func TestSimulationEarlyFailoverInSync(t *testing.T) {
 		s.expectNoRequest(s.startCopy(s.primaryOf(0)))
 	})
 }
+
+// The failed source's last record still claims the slot that it had released. That is no reason to delete its keys.
+func TestSuccessorKeepsKeysThatOnlyItsPredecessorClaims(t *testing.T) {
+	s := newSyncSim(t, 1, 0, threeShards(1)...)
+	old, successor := s.nodes[0], s.nodes[3]
+	id := old.id()
+	s.crash(old.i)
+	s.until(10*time.Second, "the election", successor.m.self.owner)
+	m := successor.m
+	var released slots.Set
+	released.Add(0)
+	m.bind(0, m.nodes[id])
+	m.loseKeysIfClaimed(&released)
+	m.confirmLosses()
+	require.True(t, m.loss.unconfirmed.slots.Has(0))
+	require.False(t, m.loss.open)
+}

@@ -73,7 +73,8 @@ func (f *follower) replaceThroughDisk(
 	}
 	defer f.keepAwake(wire)()
 	if f.room.checksumOnly { // a collection has counted only with its size in the file
-		checked.PlainBytes = max(checked.PlainBytes, primaryUses-checked.IndexBytes)
+		backlog := l.cfg.Int("repl-backlog-size") // the primary's is usually the same
+		checked.PlainBytes = max(checked.PlainBytes, primaryUses-backlog-checked.IndexBytes)
 	}
 	if err := l.requireMemory(checked, primaryUses); err != nil {
 		return err
