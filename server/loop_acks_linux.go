@@ -103,8 +103,11 @@ func (l *loop) returnAcks() {
 	l.acks = borrowedAcks{list: l.acks.list[:0]}
 }
 
-// readAcks handles an event of a borrowed source.
+// readAcks handles an event of a borrowed source. The source may have been returned since epoll reported it.
 func (l *loop) readAcks(index int32) {
+	if int(index) >= len(l.acks.list) || l.acks.list[index].in == nil {
+		return
+	}
 	source := &l.acks.list[index]
 	handle := func(b []byte) int {
 		n := l.s.repl.primary.TakeAcks(source.replica, b)

@@ -24,6 +24,7 @@ func TestMigrationWorksAfterTheTargetCouldNotSave(t *testing.T) {
 			poll.Until(t, jobs[len(jobs)-1].Over)
 			return migrationState(jobs[len(jobs)-1])
 		}
+		poll.Equal(t, "sync", func() string { return target.s.bus.node.View().Durability().Mode })
 		temps := []string{"nodes.conf.tmp", "nodes.conf.new.tmp"}
 		for _, name := range temps {
 			poll.Until(t, func() bool {
